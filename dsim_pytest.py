@@ -4,8 +4,6 @@ This module lies outside the package, and imports it only for `--dsim`, because 
 Its hooks also exist in old versions of pytest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

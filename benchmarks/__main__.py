@@ -5,8 +5,6 @@ each gallery scenario; `--control` measures registries and locks; `--policies` m
 servers.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -4,8 +4,6 @@ It prints the first table of tests/validation/real/README.md. `python -m benchma
 forecasts for a new recording as CSV, so that they can be written down before those rates are measured.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

@@ -7,8 +7,6 @@ Designs are tried in the order of their cost, and those with an overloaded servi
 which gives the same result sooner.
 """
 
-from __future__ import annotations
-
 import math
 import sys
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 OLD is a checkout or a commit to measure as well. All take turns, and the figures are medians of the rounds' ratios.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from contextlib import ExitStack

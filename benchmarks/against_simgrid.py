@@ -6,8 +6,6 @@ medians of the rounds. dsim's time for setting up and summarizing its measuremen
 which does not depend on the transfers, is shown separately. It needs `g++` and Debian's `libsimgrid-dev`.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

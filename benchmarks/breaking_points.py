@@ -7,8 +7,6 @@ recovers, or, for the incidents that end by themselves, a violation that the cur
 on each cure. Five incidents are left out, because they have no trigger to remove.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from dataclasses import dataclass, field

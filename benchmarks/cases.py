@@ -1,7 +1,5 @@
 """The benchmark cases."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import replace

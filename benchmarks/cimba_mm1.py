@@ -1,8 +1,6 @@
 """A second baseline: the same M/M/1 queue in Cimba, a compiled simulation engine (`pip install cimba`). Only the mean
 is measured."""
 
-from __future__ import annotations
-
 import time
 
 import cimba

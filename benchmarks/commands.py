@@ -1,7 +1,5 @@
 """`python -m benchmarks.commands`: the cost of a store's simple command over that of a call between two processes."""
 
-from __future__ import annotations
-
 import time
 from statistics import median
 from typing import Any

@@ -3,8 +3,6 @@
 python -m benchmarks.counterexamples [SEED ...] [--only WORD ...] [--cpu SECONDS] [--correct RUNS] [--without PART]
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import time

@@ -3,8 +3,6 @@
 With OLD, a checkout or a commit from before effects (`aad2ae24^`), it measures their cost to scenarios that use none.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

@@ -1,7 +1,5 @@
 """`python -m benchmarks.fit`: time and memory of `dsim fit` for a million spans, beside those of parsing their JSON."""
 
-from __future__ import annotations
-
 import os
 import random
 import subprocess

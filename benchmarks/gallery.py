@@ -5,8 +5,6 @@ Each scenario gets a row in `results/README.md` and a digest of its output. The 
 `--pictures` is given, because every version of it stays in the history. The same code writes the same bytes.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import re

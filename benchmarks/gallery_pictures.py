@@ -1,7 +1,5 @@
 """Draw a gallery scenario's picture: its question, its written answer, and the measures that this answer names."""
 
-from __future__ import annotations
-
 import math
 import re
 import tomllib

@@ -3,8 +3,6 @@
 Other checkouts, such as one of an older commit, are measured in the same rounds. The figures are CPU seconds.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import subprocess

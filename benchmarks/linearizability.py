@@ -5,8 +5,6 @@
 The clone of github.com/anishathalye/porcupine provides Jepsen's histories of etcd, and their expected verdicts.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import time

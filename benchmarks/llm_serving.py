@@ -5,8 +5,6 @@ saved as `GPU_MODEL.jsonl`. Every replay has the arrivals and the sizes of all r
 of the first 100.
 """
 
-from __future__ import annotations
-
 import argparse
 import runpy
 from functools import cache

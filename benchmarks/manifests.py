@@ -1,7 +1,5 @@
 """`python -m benchmarks.manifests`: the time of `dsim fit` for a folder of 300 manifests, as a whole command."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

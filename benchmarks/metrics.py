@@ -1,7 +1,5 @@
 """`python -m benchmarks.metrics`: the CPU time and memory of reading 10,000 and 100,000 Prometheus series."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator

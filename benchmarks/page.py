@@ -4,8 +4,6 @@ Needs two free cores. Names of cases as arguments measure only these: moves, run
 positions.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import time

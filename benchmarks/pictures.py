@@ -3,8 +3,6 @@
 Needs Chromium. Another machine has other fonts, and so other pictures.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from io import BytesIO

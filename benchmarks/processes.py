@@ -4,8 +4,6 @@ The baseline is the same exchange between two bare SimPy processes: a delay and 
 is installed, the exchange is also timed on one of its connections.
 """
 
-from __future__ import annotations
-
 import asyncio
 import resource
 import sys

@@ -3,8 +3,6 @@
 It prints the CPU time per request, and the median ratio of alternating runs.
 """
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Callable, Generator, Sequence

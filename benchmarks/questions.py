@@ -5,8 +5,6 @@
 A number selects a command by its position on the page, from 1.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Measure the CPU time and the peak memory of reading logs and load tests: `python -m benchmarks.readers [FORMAT…]`."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from functools import partial

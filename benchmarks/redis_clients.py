@@ -3,8 +3,6 @@
 With the folder of an older checkout, `self.redis()` is also measured there. The commands are SET, GET, INCR and HSET.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

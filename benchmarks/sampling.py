@@ -3,8 +3,6 @@
 The two use different seeds, so the table shows whether their 95 % intervals overlap.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 import time

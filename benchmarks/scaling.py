@@ -4,8 +4,6 @@ RESULTS is test_scripts/results_20200322_211432.log of https://github.com/Maarte
 MIT licence): Java services on PostgreSQL, under wrk. The runs with four cores for wrk and a pool of 20 are used.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from tempfile import TemporaryDirectory

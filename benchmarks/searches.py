@@ -6,8 +6,6 @@
 The exit status is 1 if a target is missed.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

@@ -1,8 +1,6 @@
 """The baseline: an M/M/1 queue in bare SimPy (a `Store`, one source, one server process), with only the mean
 measured."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Generator
 

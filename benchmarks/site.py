@@ -5,8 +5,6 @@ python -m benchmarks.site --gallery  # one run of every variant in the gallery
 python -m benchmarks.site --check DIR  # open every card of a built site, and simulate its first answer
 """
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import json

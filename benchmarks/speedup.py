@@ -13,8 +13,6 @@ scenarios, from the start of Python to the last line and with its child processe
 speedups. `demo`, `deploy` and `month` time other whole commands.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

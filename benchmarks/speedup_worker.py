@@ -3,8 +3,6 @@
 Each input line is a case as JSON, and each output line its result. Only the public API of all releases is used.
 """
 
-from __future__ import annotations
-
 import json
 import resource
 import sys

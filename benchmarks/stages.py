@@ -4,8 +4,6 @@ Each shape is run with `--services` and with ten times as many. The table has th
 brackets its ratio to that of the smaller one, which is 10 for a linear stage.
 """
 
-from __future__ import annotations
-
 import argparse
 import gc
 import io

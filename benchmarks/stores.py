@@ -3,8 +3,6 @@
 Both have three servers. Cassandra reads and writes at quorum; PostgreSQL reads at its primary.
 """
 
-from __future__ import annotations
-
 import sys
 import time
 from statistics import median, quantiles

@@ -1,7 +1,5 @@
 """Part of `make pictures`: draw the plots of the README and the guide, and that of each step of the tutorial."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess

@@ -6,8 +6,6 @@ Versions take turns, and the figures are medians. The first answer is the demo's
 `capacity`, which is interrupted there. It needs Linux.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import pty

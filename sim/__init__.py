@@ -14,8 +14,6 @@ Start with `run`, `compare` and `select`:
 `dsim` also has a function of its name, such as `sim.capacity` or `sim.why`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from importlib import import_module
 from types import FunctionType

@@ -4,8 +4,6 @@
 Each function returns what a scenario file has under its name: `exponential("2ms")` is `exponential(2ms)`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal, cast

@@ -3,8 +3,6 @@
 The two parts take about equally long and share few functions, so two processes can compile them side by side.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Apply the kernel's random-number functions to whole arrays. The compiled code is cached like the kernel's."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

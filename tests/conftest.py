@@ -1,7 +1,5 @@
 """Test isolation: plugin registrations are undone after each test, and no run is read from a result store."""
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import os

@@ -1,7 +1,5 @@
 """`make lowest`: installs the lowest version of each dependency into a new environment, and uses dsim there."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

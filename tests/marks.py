@@ -1,7 +1,5 @@
 """Mark single cases of a test as slow, and find the quick tests. docs/internals/tests.md describes the marks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A user's project in a temporary folder, with libraries of its own."""
 
-from __future__ import annotations
-
 import importlib
 import os
 import sys

@@ -1,7 +1,5 @@
 """The raw measurements of all runs as tables, for tests that check the simulation below `Results.select`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pandas as pd

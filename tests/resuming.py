@@ -1,7 +1,5 @@
 """The pytest plugin behind `--resume`: a run that takes hours continues where it was interrupted."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A pytest plugin that reduces the overhead of pytest-xdist's workers. It does nothing in other processes."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 
 import pytest

@@ -4,8 +4,6 @@ The stored outputs are small and reproducible: pictures are reduced, sliders are
 no time stamps.
 """
 
-from __future__ import annotations
-
 import base64
 import os
 import re

@@ -4,8 +4,6 @@ It is kept for Linux on x86-64 and, for `dsim site`, as WebAssembly, which needs
 units are compiled, and the files of units that no longer exist are deleted.
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Callable, Mapping

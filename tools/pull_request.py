@@ -4,8 +4,6 @@ The inputs are the environment variables DSIM_SCENARIOS, DSIM_BASE, DSIM_REPLICA
 is 0, or that of the first dsim command that fails. Findings of `dsim lint` and a worse result are only reported.
 """
 
-from __future__ import annotations
-
 import glob
 import os
 import subprocess

@@ -3,8 +3,6 @@
 It simulates nothing: a scenario without a built output or report is shown without them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ Such links work on GitHub, but their targets are not part of the site. The site 
 or links to its own copy of the gallery.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 This script needs only the standard library. It installs dsim into `.venv`, with the versions of the lock file.
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import subprocess

@@ -4,8 +4,6 @@ Hatchling builds the pure wheel. This script adds object files for the architect
 (`sim.core.compiled.prebuilt`), and replaces the wheel's tag by this platform's.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import platform

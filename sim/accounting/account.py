@@ -1,7 +1,5 @@
 """What a mechanism reads: one variant's settings, and its measurements while requests were harmed."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The calls that state their own CPU time at the server (`server_cpu`), such as expensive queries."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The traced requests whose critical paths end at one service, with the load and the faults of their period."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from functools import cached_property

@@ -4,8 +4,6 @@ The holders of workers, pools, locks and consumers come from `select`, and those
 that runs have logged. Runs do not measure CPU time or disk time by endpoint, so those clauses quote the scenario.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Sequence
 

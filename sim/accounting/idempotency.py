@@ -1,7 +1,5 @@
 """Build the change that puts a service's effects under an idempotency key. `Fix` and `dsim lint` both propose it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The resources of the built-in mechanisms. They have measurements and changes to try, but describe no cause."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from sim.accounting.account import Account

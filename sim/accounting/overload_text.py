@@ -1,7 +1,5 @@
 """Thresholds for the load on a service while requests failed or were late."""
 
-from __future__ import annotations
-
 BUSY = 0.6
 """Utilization from which the capacity of a service is derived from its throughput."""
 RETRIED = 1.15

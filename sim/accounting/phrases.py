@@ -1,7 +1,5 @@
 """Phrases for numbers, names and calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from sim.accounting.settings import Edge

@@ -1,7 +1,5 @@
 """Change the settings of a registry, wherever the scenario gives them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import reduce
 from operator import getitem

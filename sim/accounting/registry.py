@@ -1,7 +1,5 @@
 """The list of all mechanisms, and the ranking of the resources that they report."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from importlib import import_module

@@ -1,7 +1,5 @@
 """The record that every mechanism reports: one resource, its measurements and the changes that relax it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple

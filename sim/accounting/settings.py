@@ -1,7 +1,5 @@
 """Find where a scenario sets a step, a call policy or a parameter, and build the overrides that change it."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Treat the same resource of all shards as one, since shards are configured together and often saturate together."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The timers of registries and stores as one resource, and the measured times that they lead to."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Windowed measurements, restricted to the period of each run in which some traced requests arrived."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Read the accounting of one variant's runs for `--why`: the harm, its symptom, and the candidates to test."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial

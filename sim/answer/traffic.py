@@ -1,7 +1,5 @@
 """Figures of all traffic together, and the order of the variants that follows from them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """The user's on-disk cache of compiled code and earlier results, stored as checksummed files."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import tempfile

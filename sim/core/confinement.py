@@ -1,7 +1,5 @@
 """Confine the inputs of this process to one folder. Every reader of a user's file calls `check_readable` first."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Equality of dataclasses that use nan for a missing number."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import fields
 from typing import Any

@@ -1,7 +1,5 @@
 """User-facing errors. Each message states where the error is, what was given, what is allowed and what to do."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 Location = tuple[str | int, ...]

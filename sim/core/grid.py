@@ -1,7 +1,5 @@
 """Text tables that can be rendered in a terminal or a notebook."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from html import escape

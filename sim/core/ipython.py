@@ -1,7 +1,5 @@
 """Detect a notebook, and word errors for it: briefly, and with advice in Python instead of command-line options."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """Keep internal members out of tab completion and out of the Python reference."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 

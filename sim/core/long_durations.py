@@ -1,7 +1,5 @@
 """Format measured durations of minutes to years."""
 
-from __future__ import annotations
-
 from sim.core.units import DURATIONS, format_duration, plain_number
 
 DIGITS = 3

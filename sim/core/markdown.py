@@ -1,7 +1,5 @@
 """Write GitHub Flavored Markdown in which names and texts from files cannot become markup, links or mentions."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from html import escape

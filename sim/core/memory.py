@@ -1,7 +1,5 @@
 """Reserve address space for large tables, of which a run touches only a small part."""
 
-from __future__ import annotations
-
 import errno
 import gc
 import mmap

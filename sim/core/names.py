@@ -5,8 +5,6 @@ Tables and stored files hold them as strings. `str()` formats a name and `parse`
 module does either.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Format numbers for display: `9.96 ms`, `1.2 s`, `99.49 %`, `160/s`, `89,000`, or with an interval `313 ±9 ms`."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Literal, NamedTuple, Protocol

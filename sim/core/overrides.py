@@ -4,8 +4,6 @@
 replaces in Python, in links and in stored results, so the command line converts it with `from_option`.
 """
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The scenario language, its schema and the tables of `docs/reference/scenario/` a
 declarations, so each distribution, policy or registry is described only once.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 import re

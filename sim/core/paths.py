@@ -1,7 +1,5 @@
 """File names that work on every platform."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections import Counter

@@ -5,8 +5,6 @@ scenario names as `module:function`, where the module is the file's name without
 it. Nothing is written there.
 """
 
-from __future__ import annotations
-
 import keyword
 import linecache
 import sys

@@ -4,8 +4,6 @@ Each function returns the canonical spellings that a text may stand for: one if 
 must choose, and none if it is not recognized. `sim.core.units` converts them to numbers.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping
 from decimal import Decimal

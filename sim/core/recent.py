@@ -1,7 +1,5 @@
 """A bounded cache of values that are derived from large objects, such as runs and models."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Hashable
 from threading import Lock

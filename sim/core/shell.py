@@ -5,8 +5,6 @@ escape works in both. So such a character is written as its code point, like `<U
 restores it. No file name on Windows contains `<`.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import sys

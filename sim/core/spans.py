@@ -1,7 +1,5 @@
 """Merge overlapping intervals of time."""
 
-from __future__ import annotations
-
 import numpy as np
 
 

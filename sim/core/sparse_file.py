@@ -4,8 +4,6 @@ Windows commits all of an anonymous mapping at once, which would take 4 GB of RA
 commits nothing for the mapping of a data file (Windows SDK, `CreateFileMappingW`, `SEC_COMMIT`).
 """
 
-from __future__ import annotations
-
 import ctypes
 import mmap
 import os

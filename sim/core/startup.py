@@ -1,7 +1,5 @@
 """Settings for the processes that dsim owns: the command line and its workers. Library calls never apply them."""
 
-from __future__ import annotations
-
 import atexit
 import gc
 import os

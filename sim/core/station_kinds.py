@@ -1,7 +1,5 @@
 """The kinds of resource (station) that limit throughput, shared by `select` and `dsim explain`."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

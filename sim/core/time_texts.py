@@ -1,7 +1,5 @@
 """The spellings of time zones and durations that all readers of files share."""
 
-from __future__ import annotations
-
 import re
 from datetime import datetime
 

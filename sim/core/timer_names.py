@@ -5,8 +5,6 @@
 `sim.scenario.analysis.timers` has their values and origins.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

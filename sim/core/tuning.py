@@ -6,8 +6,6 @@ Remedies attach to these kinds (`sim/search/causes/remedies.toml`). A key of a p
 `Annotated` metadata. The range binds only fixes: a scenario may describe a server whose limits were reconfigured.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from typing import Literal

@@ -4,8 +4,6 @@ A writer holds a lock on a file in its folder. The operating system releases the
 next process that writes nearby can tell that the folder is abandoned, and removes it.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -5,8 +5,6 @@ Parsing is exact: the written number is scaled in decimal and rounded to a float
 caller must report a bare number, which has no unit.
 """
 
-from __future__ import annotations
-
 import difflib
 import math
 import re

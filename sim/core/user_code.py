@@ -4,8 +4,6 @@ A scenario is text, so it holds only a name. That name means the latest definiti
 changes the systems that use it. Definitions that are meant to coexist, such as those of a loop, get distinct names.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 import warnings

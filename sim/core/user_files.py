@@ -1,7 +1,5 @@
 """Tell a user's own source files from libraries, and locate errors in them."""
 
-from __future__ import annotations
-
 import ast
 import sysconfig
 import traceback

@@ -1,7 +1,5 @@
 """Random numbers for a user's Python code."""
 
-from __future__ import annotations
-
 from random import Random
 
 from sim.core.compiled.draws import stream_key

@@ -1,7 +1,5 @@
 """Helpers for lists and names in messages."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections.abc import Iterable, Sequence

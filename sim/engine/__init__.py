@@ -29,8 +29,6 @@ which runs are judged. `sampling` shortens long runs; `fault_free` runs a model 
 - `processes`: Runs the code of `sim.Process` objects in simulated time.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 

@@ -12,8 +12,6 @@ time. What it yields is carried out by the kernel in a branch of the task, so qu
 crashes treat it like any other work. Falling off the end answers ok; `request.fail()` answers error.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import ExitStack, contextmanager

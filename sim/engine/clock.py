@@ -1,7 +1,5 @@
 """The simulation clock, which merges SimPy's events and the kernel's into one time order."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The API by which faults, registries and user code change the running simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cached_property
 from itertools import count

@@ -1,7 +1,5 @@
 """Daemons: control-plane processes that run protocols on hosts and communicate only by messages."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial

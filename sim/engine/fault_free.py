@@ -1,7 +1,5 @@
 """The same run without its faults and rollouts, which shows what would have been normal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Runs one replication of one model: builds the kernel's tables, simulates, and collects the measurements."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Compare the results before and after a change, as if they were two variants."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -5,8 +5,6 @@ analyses), each with twice as many replications as the one before, and they spli
 their replications (docs/reference/statistics.md).
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext

@@ -1,7 +1,5 @@
 """The base classes of result objects, which print as their answer, and which a notebook displays as HTML."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core import renderers

@@ -1,7 +1,5 @@
 """The simulated call graph of a variant, for networkx."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Run a single replication, either with live progress by window or with request tracing."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable

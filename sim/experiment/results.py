@@ -1,7 +1,5 @@
 """`Results`: the runs of an experiment, and the tables and plots derived from them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import suppress

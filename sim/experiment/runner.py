@@ -1,7 +1,5 @@
 """`run_scenario`: simulate every replication of every variant of a scenario."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor

@@ -3,8 +3,6 @@
 This is a view of the study in `sim.experiment.long_run`, whose strata it groups by their running instances.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, replace

@@ -4,8 +4,6 @@ This is a view of the timeline that `sim.experiment.long_run` draws. No request 
 take seconds. Random episodes are those of a full simulation with the same seed.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """`sim.start`: one replication that a program advances, inspects and changes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta

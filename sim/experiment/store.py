@@ -11,8 +11,6 @@ inputs/              copies of the scenario's files, if it has includes or data 
 requests/            a file a replication, where requests were recorded
 """
 
-from __future__ import annotations
-
 import json
 import math
 import shutil

@@ -9,8 +9,6 @@ Hypercorn 0.18 (`hypercorn/config.py`), Spring Boot's configuration metadata (`s
 `PHP_FPM_MAX_CHILDREN` is a convention of container images, not of PHP.
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterable

@@ -13,8 +13,6 @@ Within a kind, the first row that matches wins. Rows without functions need othe
 `fitting.inputs.sources`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from functools import cache

@@ -3,8 +3,6 @@
 Source: gunicorn 26.1, `gunicorn/app/base.py` and `gunicorn/config.py`.
 """
 
-from __future__ import annotations
-
 import ast
 import warnings
 from collections.abc import Mapping

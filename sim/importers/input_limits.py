@@ -1,7 +1,5 @@
 """The limits of the input of `dsim fit`, and the errors that name them. `docs/guide/input-limits.md` lists them."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sim.core.errors import DsimError

@@ -5,8 +5,6 @@ in scenario syntax (`"500ms"`, `{"limit": "200m"}`). Nothing here may hold a sec
 string: readers extract names and numbers, never the text of an environment variable.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from enum import IntEnum

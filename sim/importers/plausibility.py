@@ -1,7 +1,5 @@
 """The check for values in a wrong unit, which all readers share. It only warns, since such values can be real."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Load `products.toml`, the one list of the images, programs and naming conventions that the importers recognize."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from functools import cache

@@ -1,7 +1,5 @@
 """The declaration of a service that a store or a registry runs beside its servers."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

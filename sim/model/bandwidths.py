@@ -1,7 +1,5 @@
 """List the bandwidths of a model, wherever they are set."""
 
-from __future__ import annotations
-
 from sim.model.steps.step import calls_in
 from sim.model.system import Model
 

@@ -3,8 +3,6 @@
 It exists only in the kernel's tables. So nothing else can call it, and no analysis or table of endpoints lists it.
 """
 
-from __future__ import annotations
-
 from sim.core.distributions import Constant
 from sim.model.services import Endpoint
 from sim.model.steps.cpu import Cpu

@@ -1,7 +1,5 @@
 """The rules that the business effects of each request must follow."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The services through which the users of regions enter a system."""
 
-from __future__ import annotations
-
 from sim.model.services import Service
 from sim.model.steps.step import calls_in
 from sim.model.system import Model

@@ -1,7 +1,5 @@
 """The interface and the schedule of a fault. The kinds of fault are in `sim.systems.failures`."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field

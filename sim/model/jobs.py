@@ -1,7 +1,5 @@
 """The settings of background work that consumers and channel workers share: batches and delayed retries."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, Literal
 

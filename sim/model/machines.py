@@ -1,7 +1,5 @@
 """Settings of machines and processes: disks, CPU limits, memory, clocks, workers, probes, startup and shutdown."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

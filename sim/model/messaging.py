@@ -1,7 +1,5 @@
 """Message queue settings: the interface of brokers, and how services consume from them."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

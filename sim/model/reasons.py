@@ -3,8 +3,6 @@
 A reason belongs to the place where a failure arises. The callers above that place only pass the failure on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

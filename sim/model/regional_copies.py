@@ -1,7 +1,5 @@
 """Stores with `per: region`, which are replaced by an independent copy in each region."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from sim.core.parameters import words

@@ -1,7 +1,5 @@
 """Services, with their endpoints, background workers and replicated logs."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Sequence

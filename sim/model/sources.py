@@ -1,7 +1,5 @@
 """Traffic sources, and the client groups that send their requests."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.traffic import Arrivals, Cron, Keys, Trace

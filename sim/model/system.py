@@ -1,7 +1,5 @@
 """The `Model` of a whole system, with its run plan and its control plane."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from typing import Any, Literal

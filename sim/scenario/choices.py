@@ -1,7 +1,5 @@
 """Which keys are design choices, and which are facts of the world. A fix may change only the former."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

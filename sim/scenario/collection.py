@@ -1,7 +1,5 @@
 """Collect the scenarios of a project that have an `expect` section."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What applies if a key is left out, in words: for the reference, and in the schema for the page's forms."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Collect the notes on a scenario: lines that have no effect, and policies that can never act in this system."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

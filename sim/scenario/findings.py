@@ -1,7 +1,5 @@
 """Collect the errors and notes of a scenario, each with its location and reported once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from typing import NamedTuple

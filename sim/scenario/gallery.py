@@ -3,8 +3,6 @@
 An installed package has them in `gallery`, a checkout in its top-level folder `scenarios`.
 """
 
-from __future__ import annotations
-
 import difflib
 import os
 from functools import cache

@@ -1,7 +1,5 @@
 """The encoding of links: gzipped JSON in URL-safe base64, in the fragment of a URL. `link.ts` is its counterpart."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

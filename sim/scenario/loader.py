@@ -1,8 +1,6 @@
 """Load scenario files: read them, apply variants and overrides, validate and resolve. All errors are reported at
 once."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import nullcontext
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ A pod's boot time is a true fact even if no pod restarts in the run. Such lines 
 mentions that they have no effect. With `--strict` they are errors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 

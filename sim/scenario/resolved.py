@@ -5,8 +5,6 @@ unit: `_s` is seconds, `_per_s` per second; a field without one is a count, a nu
 polymorphic value is a mapping from its kind to its fields: `{"exponential": {"mean_s": 0.008}}`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 import re

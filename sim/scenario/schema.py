@@ -4,8 +4,6 @@ The schema is looser than the loader. It covers keys, types, units, limits, keys
 names. It does not check references or sums of values. It accepts any balancing policy, since a plugin may provide it.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue, models_json_schema

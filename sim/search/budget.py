@@ -1,7 +1,5 @@
 """Execute the runs of a search within its budget. If that counts runs, the answer is the same on every machine."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator, Sequence

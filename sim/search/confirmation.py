@@ -4,8 +4,6 @@ A search picks the value that only just passed, so its own runs are biased in th
 miss a rare collapse.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

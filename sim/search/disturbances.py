@@ -1,7 +1,5 @@
 """The faults and load spikes that `dsim lint`, `dsim break` and `dsim challenge` inject into a scenario."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The answer of a search so far, which the command line shows while it waits and after Ctrl-C."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Ranges of latency percentiles across the unknowns of a scenario, widened by the error of the model itself."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """Read the claim of a search, and measure how much of its allowance one run uses."""
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Sequence

@@ -6,8 +6,6 @@ utilization of exactly 1 it grows like the square root of time, by 53 %, and und
 figures depend neither on the length of the run nor on the queue's share of the traffic.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

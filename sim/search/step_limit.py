@@ -3,8 +3,6 @@
 A step is one call of a function of that code, or one iteration of one of its loops.
 """
 
-from __future__ import annotations
-
 import ast
 import asyncio
 import weakref

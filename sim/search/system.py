@@ -1,7 +1,5 @@
 """A variant as lint rules see it: the call graph, the utilization of each service, and source locations."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Iterator

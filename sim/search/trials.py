@@ -1,7 +1,5 @@
 """Build the model of a trial: one variant of a scenario, with changes, on given random numbers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The expected work of a model's health checks and Python steps, in the kernel events that `run_work` counts."""
 
-from __future__ import annotations
-
 import math
 
 from sim.experiment.running.work import CONTROL_EVENT

@@ -1,7 +1,5 @@
 """`System`, the base class of ready-made systems, and the tables in which each kind registers itself."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol

@@ -11,8 +11,6 @@ though not its results, can depend on what the process compiled before. To keep 
 compiled in only two ways: all together, which shares the work for common functions, or each alone.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

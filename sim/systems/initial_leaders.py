@@ -4,8 +4,6 @@ The draws depend only on the seed, the replication and the name of the election,
 gets its own draw, and the lowest wins: a variant with more candidates keeps the order of the others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Count the stale reads of a read model (`sim.model.steps.read_model`)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar
 

@@ -4,8 +4,6 @@ A system declares a role with the flag in `ROLE_FLAGS`, and `System.has_role` te
 etcd has `Discovery`, `Locks` and `ReplicatedLog`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar, Protocol, runtime_checkable

@@ -4,8 +4,6 @@ The logarithm of the speed is a first-order autoregressive process, which is hel
 time. The mean speed is the node's own, so the long-run capacity stays the same, but queues grow in the slow periods.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """One-line descriptions of registered kinds, for `dsim list` and the page's menus."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import sys

@@ -1,7 +1,5 @@
 """The Python functions of those commands that have none in a lower package. They raise errors instead of exiting."""
 
-from __future__ import annotations
-
 import atexit
 import os
 import subprocess

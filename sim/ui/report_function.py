@@ -1,7 +1,5 @@
 """`sim.report`: the function of `dsim report`, whose attributes present results as JSON, terminal text and HTML."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any

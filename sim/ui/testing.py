@@ -3,8 +3,6 @@
 pytest finds it through the module `dsim_pytest`, or by `-p sim.ui.testing`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path

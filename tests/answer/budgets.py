@@ -1,7 +1,5 @@
 """Small systems with rare faults, whose results the tests of error budgets share."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import sim

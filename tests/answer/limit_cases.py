@@ -1,7 +1,5 @@
 """Small systems that each have one limit on throughput, with a second traffic class that bypasses it."""
 
-from __future__ import annotations
-
 from textwrap import dedent
 from typing import NamedTuple
 

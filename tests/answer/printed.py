@@ -1,7 +1,5 @@
 """Read the output of one variant, as `dsim run --full` prints it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.answer import Overview

@@ -1,7 +1,5 @@
 """Recompute the figures of summaries and pictures from recorded requests. Each check yields what it has compared."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """`run`, `explain` and `capacity` agree on the busiest resource and its utilization, and are right."""
 
-from __future__ import annotations
-
 from textwrap import dedent
 
 import pytest

@@ -1,7 +1,5 @@
 """The error budget in the output of `run` and `compare`, and objectives that are judged over their period."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

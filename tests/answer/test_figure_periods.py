@@ -1,7 +1,5 @@
 """Each figure comes from the period and the part that its sentence names."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

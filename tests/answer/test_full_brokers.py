@@ -1,7 +1,5 @@
 """`run` and `explain` name a broker's saturated disk or link as the bottleneck and the cause."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.experiment import run_scenario

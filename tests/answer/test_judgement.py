@@ -1,7 +1,5 @@
 """Systems on which an answer needs judgement. The header of each file in `cases` gives the expected answer."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

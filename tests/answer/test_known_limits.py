@@ -1,7 +1,5 @@
 """The busiest resource and the cause are the real ones, in systems whose answers are known."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

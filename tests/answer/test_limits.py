@@ -1,7 +1,5 @@
 """Every kind of limit is the busiest resource of `run` and `explain`, and is full where a simulation falls behind."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import get_args
 

@@ -1,7 +1,5 @@
 """A traffic class or endpoint that suffers is named by run, compare and the page, whatever the total says."""
 
-from __future__ import annotations
-
 import io
 import re
 from collections.abc import Callable

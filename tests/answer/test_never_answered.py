@@ -1,7 +1,5 @@
 """Calls that never get a response: who waits, which fault is blamed, and how downtime is counted."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

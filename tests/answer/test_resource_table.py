@@ -1,7 +1,5 @@
 """The table of resources agrees with Little's law and closed forms, and `Why` reads it."""
 
-from __future__ import annotations
-
 import io
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A job that runs once or on a schedule is judged by its duration, apart from the other traffic."""
 
-from __future__ import annotations
-
 import pickle
 
 import pytest

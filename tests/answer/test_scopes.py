@@ -1,7 +1,5 @@
 """A statement of the default output is about the subject, the members and the period that it names."""
 
-from __future__ import annotations
-
 import math
 import re
 

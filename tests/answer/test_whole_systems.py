@@ -1,7 +1,5 @@
 """The default output answers design questions about whole systems. Each expectation follows from the scenario."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

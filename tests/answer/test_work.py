@@ -1,7 +1,5 @@
 """An output computes only what it shows, and each figure once. These tests count calls; none of them is timed."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from io import StringIO

@@ -1,7 +1,5 @@
 """What was written for the releases (40521cba to 0.8.0): scenario files, and the processes that they name."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from dataclasses import replace

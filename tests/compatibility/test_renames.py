@@ -1,7 +1,5 @@
 """Old keys in scenario files are read like the new ones, reported, and rewritten on request."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

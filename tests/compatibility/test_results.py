@@ -6,8 +6,6 @@ The folders in `RELEASES` are that system as those releases wrote it; `summaries
 `sweeps` has a saved sweep of that system.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from functools import cache

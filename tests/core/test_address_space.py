@@ -1,7 +1,5 @@
 """Under a limit on the address space, a buffer counts only as far as it is touched, and errors say what helps."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """The cache of values that are derived from large objects."""
 
-from __future__ import annotations
-
 from weakref import ref
 
 from sim.core.recent import RecentValues

@@ -1,7 +1,5 @@
 """The substitutes that a site uses agree with SciPy."""
 
-from __future__ import annotations
-
 import math
 import re
 from itertools import product

@@ -1,7 +1,5 @@
 """Groups for tests: members on nodes and in zones of their own, with disks and links of constant times."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Mistakes in the code of jobs and batches, each with the worked example that catches it."""
 
-from __future__ import annotations
-
 import sys
 
 from tests.engine import test_acknowledgements as stops

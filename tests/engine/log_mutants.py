@@ -4,8 +4,6 @@
 failed; exit status 1 if one survives.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

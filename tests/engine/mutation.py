@@ -1,7 +1,5 @@
 """Apply mutants to the interpreted kernel one at a time, and report which test catches each."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial, update_wrapper
 

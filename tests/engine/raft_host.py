@@ -4,8 +4,6 @@
 It is the reference for the kernel's fast path and shares no code with it: it has its own event list and named messages.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 from collections.abc import Callable, Mapping, Sequence

@@ -3,8 +3,6 @@
 `NUMBA_DISABLE_JIT=1 python -m tests.engine.route_mutants` applies each to the interpreted kernel.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

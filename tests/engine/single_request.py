@@ -1,7 +1,5 @@
 """Simulate a scenario that has one request."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Small systems with daemons, built in Python."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any

@@ -4,8 +4,6 @@ The rules are those of Celery 5.7.0 (`celery/worker/request.py`, `worker.py`) an
 (`lib/sidekiq/manager.rb`, `fetch.rb`, `job_retry.rb`).
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.errors import ScenarioErrors

@@ -4,8 +4,6 @@ As gRPC does it: a client whose deadline is over resets the stream, and the serv
 concepts, "Cancelling an RPC"; net/http does the same when a client closes its connection). Messages take 10 ms.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -3,8 +3,6 @@
 Each request sends one work item, which takes a worker 100 ms unless a test says otherwise.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Default behaviour of real client libraries (`sim.model.policies.clients`), as their sources define it."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

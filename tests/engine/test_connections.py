@@ -1,8 +1,6 @@
 """The connection life cycle, rule by rule. `tests/validation/real/test_connections.py` has measurements of real
 programs."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 Source: https://grpc.io/docs/guides/deadlines, "Deadline propagation".
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pandas as pd

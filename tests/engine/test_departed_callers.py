@@ -1,7 +1,5 @@
 """`when_caller_leaves`: each server decides what happens to a request whose caller has left."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Worked examples of flows, batches, retries and concurrent consumers."""
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -1,7 +1,5 @@
 """Compiled code is loaded from the cache, and recompiled if its file is damaged or cannot be written."""
 
-from __future__ import annotations
-
 import math
 import os
 import tempfile

@@ -6,8 +6,6 @@ own elections on the kernel's logs. At the end all logs match entry by entry, so
 discarded or kept in both.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The worked examples of the replicated log, channels and load reports, and the Python Raft, catch kernel mutants."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

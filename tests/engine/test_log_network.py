@@ -4,8 +4,6 @@ There are three members; a message takes 1 ms, a flush 10 ms; member 0 leads. A 
 ms, then 400 ms, and so on; after 5 s the connection counts as broken.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

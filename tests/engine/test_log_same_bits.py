@@ -1,7 +1,5 @@
 """Compiled and interpreted, replicated logs give the same bits (contract 2)."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

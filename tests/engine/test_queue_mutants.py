@@ -1,7 +1,5 @@
 """The worked examples of message queues catch kernel mutants."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Message queues: worked examples with hand-calculated times. Rules: RabbitMQ 4.3, rabbit_fifo.erl and its docs."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

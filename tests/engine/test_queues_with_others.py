@@ -1,7 +1,5 @@
 """A queue beside users in regions and beside each registry: every request is counted once, where it belongs."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

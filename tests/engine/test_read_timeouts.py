@@ -1,7 +1,5 @@
 """`read_timeout` limits silence, `total_timeout` all attempts together, and size limits refuse messages."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.engine.single_request import SingleRequest, simulate_request

@@ -1,7 +1,5 @@
 """gRPC's reconnect back-off, rule by rule (grpc-go 1.60.1: clientconn.go, internal/backoff, pickfirst.go)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

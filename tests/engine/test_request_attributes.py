@@ -1,7 +1,5 @@
 """A behaviour can read the key and the priority of its request, also with a compiled kernel."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import sim

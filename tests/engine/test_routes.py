@@ -1,7 +1,5 @@
 """Routing that bypasses the per-request balancer: per-connection balancing (`balance_by`) and mirroring (`mirror`)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

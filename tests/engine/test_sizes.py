@@ -1,7 +1,5 @@
 """What the language allows fits into the kernel's tables, in time and memory that grow with the size of the system."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Egress, storage and traffic between regions agree with sums by hand, and a cost names what it leaves out."""
 
-from __future__ import annotations
-
 from io import StringIO
 from pathlib import Path
 

@@ -4,8 +4,6 @@ A message takes 1 ms, a flush 10 ms; member 0 is the primary. PostgreSQL 17: `xl
 `syncrep.c`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

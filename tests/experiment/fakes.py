@@ -1,7 +1,5 @@
 """Runs with known numbers, without an engine."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Build journals from text, one row per line, and runs that contain them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Build synthetic results from given latencies and failures."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 

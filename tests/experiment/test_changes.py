@@ -1,7 +1,5 @@
 """Results before a change and after it, compared in pairs."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

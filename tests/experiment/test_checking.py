@@ -1,7 +1,5 @@
 """Runs are added until everything is decided, and no longer."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import pytest

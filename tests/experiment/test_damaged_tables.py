@@ -1,7 +1,5 @@
 """A saved folder opens with the numbers that were saved, or not at all."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What a fault costs a traffic class, from synthetic series and from simulations with and without the fault."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Observing a run in progress does not change its numbers, and it can be cancelled early."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Every function that takes a scenario also accepts a file path or a gallery name."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

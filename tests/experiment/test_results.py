@@ -1,7 +1,5 @@
 """`Results`: the estimates computed from known runs."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

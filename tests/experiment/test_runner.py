@@ -1,7 +1,5 @@
 """The runner: which jobs run, what is written, and that nothing is left half-written."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Folders and sweeps keep everything that their runs have measured."""
 
-from __future__ import annotations
-
 import json
 import pickle
 import shutil

@@ -1,7 +1,5 @@
 """Results on disk: what is read back equals what was written, and damage gives a clear error."""
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -1,7 +1,5 @@
 """`sim.trace`: requests of a scenario with all that they caused."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

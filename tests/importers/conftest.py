@@ -1,7 +1,5 @@
 """Fixtures that limit how often a fitted scenario is simulated for the comparison with its recording."""
 
-from __future__ import annotations
-
 import pytest
 
 

@@ -1,7 +1,5 @@
 """Write the same requests in each format that has a row for every request: 100 a second, of which every tenth fails."""
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """The meaning of span attributes and metric labels. Each test names the source of its rule."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

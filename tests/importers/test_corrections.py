@@ -1,7 +1,5 @@
 """Any scenario key can be corrected, and corrections survive a refit."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Older versions and custom layouts of load tests and logs."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What `dsim fit` writes can be run, and its assumptions are not reported as weak points."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every format gives the same figures for the same requests, and no row is lost silently."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

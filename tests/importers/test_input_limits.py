@@ -1,7 +1,5 @@
 """Input past a limit is rejected with the limit's name, and damaged input is reported. See `input_limits.py`."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import os

@@ -1,7 +1,5 @@
 """What a file states is used, or named as unread."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

@@ -3,8 +3,6 @@
 With `--missing` (`make generated`), it only adds those of new runs, so that it hides no unintended change.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import platform

@@ -5,8 +5,6 @@
 prints the fingerprints of these runs as JSON, from a process of its own.
 """
 
-from __future__ import annotations
-
 import argparse
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """Shortcuts into Numba's internals do not change results, nor does their absence in another Numba version."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import re

@@ -1,7 +1,5 @@
 """Seeded results are the same as when their digests were stored."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -4,8 +4,6 @@ In these scenarios requests never compete: waits hold no CPU, instances are alik
 own draws alone — arrival, mix, network, waits, branches, back-offs — and is compared to the last bit.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Which edits of a small module change the hash of its unit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import count
 from pathlib import Path

@@ -1,7 +1,5 @@
 """What the kernel tells LLVM about its tables is true, and names things that exist."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from itertools import pairwise
 

@@ -1,8 +1,6 @@
 """Compiled code matches its sources: it is compiled once, and again after any edit of a kernel, policy or plugin
 file."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Using dsim as a library leaves the caller's interpreter as it was."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

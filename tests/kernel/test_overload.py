@@ -1,7 +1,5 @@
 """Memory grows with what is in flight, not with what has finished; growth without bound is stopped (contract 7)."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

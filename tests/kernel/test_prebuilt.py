@@ -1,7 +1,5 @@
 """`sim/prebuilt` is current, and `make prebuilt` renews only what is not. Nothing is compiled here."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

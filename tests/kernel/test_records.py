@@ -1,7 +1,5 @@
 """Records give interpreted code the values that compiled code reads (contract 2)."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

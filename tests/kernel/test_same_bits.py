@@ -1,7 +1,5 @@
 """Same file, seed and versions: the same bits, however the run is carried out (contract 2)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path

@@ -3,8 +3,6 @@
 What a unit contains is taken from the compiler's own traversal of functions, which shares no code with the hash.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Helpers for tests that call the hooks of policies and filters directly."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from functools import cache

@@ -1,7 +1,5 @@
 """Batches at a server, and a slowdown that counts only running requests."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """`cached`: steps behind a shared cache, with a known hit ratio or with hits that follow from the keys."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """`server_cpu`: the cost of one query, in runs, in the analysis and in the accounting."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

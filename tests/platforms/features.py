@@ -1,7 +1,5 @@
 """Marks for tests that need a feature which some platforms lack."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory

@@ -3,8 +3,6 @@
 These tests run on every platform. `make verify-windows` runs them under Wine.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """On Windows, the tables of a run take nothing from the system's commit limit."""
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import sys

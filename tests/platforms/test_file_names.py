@@ -1,7 +1,5 @@
 """Names that are valid in a scenario, but awkward for a file system or a shell."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 The new environment sees this one's dependencies, so nothing is downloaded. The git URL gives the last commit.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

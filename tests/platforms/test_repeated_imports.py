@@ -1,7 +1,5 @@
 """A run does not search for modules. Python remembers no failed import, so each attempt searches the disk again."""
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Printed commands reach the program unchanged, in each shell that this machine has."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Design choices and facts of the world."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """A variant's dotted key for a single setting means what it means in an override from Python."""
 
-from __future__ import annotations
-
 import jsonschema
 import pytest
 import yaml

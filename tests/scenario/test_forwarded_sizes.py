@@ -1,7 +1,5 @@
 """A proxy passes on the sizes of its requests and responses, unless it sets its own."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

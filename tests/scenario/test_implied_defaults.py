@@ -1,7 +1,5 @@
 """Omitted keys whose defaults follow from the rest of the file, so that what the file says has an effect."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.scenario import Scenario, load_text

@@ -1,7 +1,5 @@
 """An entry of `between` inherits what it omits, and a farther class of link is never faster by omission."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

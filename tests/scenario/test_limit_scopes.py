@@ -3,8 +3,6 @@
 Sources: `QueuePool` of SQLAlchemy 2.1.11; `_execute_command` and `ExponentialWithJitterBackoff` of redis-py 8.2.1.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

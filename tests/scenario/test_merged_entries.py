@@ -1,7 +1,5 @@
 """In a variant, a dotted key that names a whole entry merges as its nested spelling does, unless `replace` names it."""
 
-from __future__ import annotations
-
 from functools import reduce
 
 import jsonschema

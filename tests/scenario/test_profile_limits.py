@@ -1,7 +1,5 @@
 """Every built-in profile has the timeouts, the size limits and the order of queues of its product."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The profiles `celery` and `sidekiq` against the sources that they name."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

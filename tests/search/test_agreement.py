@@ -1,7 +1,5 @@
 """The searches agree with each other and with direct simulation, on designs with several traffic classes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Searches confirm their result on fresh runs, and step back where that fails."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """After Ctrl-C a search reports the runs that finished, and does not ask for a larger budget."""
 
-from __future__ import annotations
-
 import re
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Searches on a system of 5,000 requests a second, and searches that are stopped early."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -4,8 +4,6 @@ A server is down for 4 h in every 30 days, so it is up for 720 / 724 = 99.45 % o
 both down for (4 / 724)² = 0.003 % of the time.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

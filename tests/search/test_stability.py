@@ -1,7 +1,5 @@
 """Searches reject a backlog that keeps growing in these runs, and no other."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

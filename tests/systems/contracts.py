@@ -1,7 +1,5 @@
 """A small system around each registered store and registry, derived from its roles, for the contract tests."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Properties of every registered store and registry. A new kind inherits these tests."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from itertools import product
 from zlib import crc32

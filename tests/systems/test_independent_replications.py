@@ -1,7 +1,5 @@
 """Each replication draws its elected leaders and the phases of its timers. Variants share the draws."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from functools import partial

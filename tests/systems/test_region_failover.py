@@ -1,7 +1,5 @@
 """A parcel service with a broker, consumers and an autoscaler in each region, which loses one of them."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

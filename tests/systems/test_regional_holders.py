@@ -1,7 +1,5 @@
 """A resource in one region is held only by the flows that are served there."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

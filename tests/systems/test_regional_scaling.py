@@ -1,7 +1,5 @@
 """Services in several regions keep their proportion when they scale, unless each region has its own autoscaler."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from itertools import permutations, product

@@ -1,7 +1,5 @@
 """Stores with `per: region`: every kind has a copy in each region, which only that region's instances use."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Placement by region, caches in each region, nearest reads, refills, the edge, and claims about a region."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

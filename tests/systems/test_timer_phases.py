@@ -1,7 +1,5 @@
 """The timers that run from the start have independent phases."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Contract of all registered stores and registries: adding one changes neither where users enter nor other traffic."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

@@ -1,7 +1,5 @@
 """The key `latency` of a traffic class gives the result of a zone that is invented for its users."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

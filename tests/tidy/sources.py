@@ -1,7 +1,5 @@
 """Helpers that list and parse the project's source files for the tidy tests."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Whatever is registered also appears in the files that are written by hand. Each failure names the file to edit."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 

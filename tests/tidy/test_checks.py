@@ -1,7 +1,5 @@
 """The merge check installs locked versions."""
 
-from __future__ import annotations
-
 import tomllib
 
 from packaging.requirements import Requirement

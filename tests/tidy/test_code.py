@@ -1,7 +1,5 @@
 """Dead modules, banned calls, leftovers."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

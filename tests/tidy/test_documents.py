@@ -1,7 +1,5 @@
 """Documents name only what exists."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Every registered kind implements all abstract parts of its base class."""
 
-from __future__ import annotations
-
 import inspect
 
 import pytest

@@ -1,7 +1,5 @@
 """The plugins `tests.marks` and `tests.resuming` select the right cases, and no mark hides a required check from CI."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

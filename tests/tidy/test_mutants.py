@@ -1,7 +1,5 @@
 """Every mutant still applies to the source. `make verify` checks that the tests catch each of them."""
 
-from __future__ import annotations
-
 import builtins
 import dis
 import inspect

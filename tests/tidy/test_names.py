@@ -1,7 +1,5 @@
 """Names of measurements are parsed in only one place."""
 
-from __future__ import annotations
-
 import ast
 import re
 

@@ -1,7 +1,5 @@
 """The docstrings of packages describe their modules."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 A contract in `pyproject.toml` forbids the imports. Import-linter cannot see attributes, so these tests refuse them.
 """
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

@@ -1,10 +1,9 @@
 """The generated references are current, and name every command, flag and public Python name."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re
+from annotationlib import Format
 
 import pytest
 from typer.main import get_group
@@ -85,7 +84,9 @@ def test_the_page_of_the_builder_names_every_argument() -> None:
     functions = {name: getattr(sim.build, name) for name in sim.build.__all__}
     functions |= {f"System.{name}": getattr(sim.System, name) for name in dir(sim.System) if not name.startswith("_")}
     for title, function in functions.items():
-        assert {*inspect.signature(function).parameters} - {"self"} <= {*re.findall(r"\w+", sections[title])}, title
+        assert {*inspect.signature(function, annotation_format=Format.STRING).parameters} - {"self"} <= {
+            *re.findall(r"\w+", sections[title])
+        }, title
 
 
 def test_docstring_sections_become_lists() -> None:

@@ -1,7 +1,5 @@
 """Every runnable scenario names the schema that editors check it with, and the schema is the language's own."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A store is one folder: no code outside it knows its name, except where processes get their clients."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

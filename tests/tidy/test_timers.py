@@ -1,7 +1,5 @@
 """Every periodic timer is listed with its phase."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

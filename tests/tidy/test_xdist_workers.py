@@ -1,7 +1,5 @@
 """The plugin `tests.xdist_workers` hides no test and no failure."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

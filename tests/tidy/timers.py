@@ -1,7 +1,5 @@
 """Find the code in the simulator that may repeat on a timer."""
 
-from __future__ import annotations
-
 import ast
 import re
 from collections.abc import Iterator

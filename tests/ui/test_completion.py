@@ -1,7 +1,5 @@
 """`help(sim)` and tab completion lead to the public interface."""
 
-from __future__ import annotations
-
 import pydoc
 import re
 import textwrap

@@ -1,7 +1,5 @@
 """The folder of a course, its notebooks, and the links between its parts."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

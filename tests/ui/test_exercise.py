@@ -1,7 +1,5 @@
 """The requests of a challenge's page."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

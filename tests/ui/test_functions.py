@@ -1,7 +1,5 @@
 """Each command has a Python function, a group in the help, and the same budgets."""
 
-from __future__ import annotations
-
 import keyword
 from itertools import count
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Lessons: their Markdown, and whether the simulation confirms what the bundled ones say."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

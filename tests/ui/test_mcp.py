@@ -1,7 +1,5 @@
 """The MCP server through the SDK's client, and its tools with files inside and outside the served folder."""
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -1,7 +1,5 @@
 """The terminal, JSON, the page, a report, a comment and the picture give one answer, in the same words."""
 
-from __future__ import annotations
-
 import json
 from html import unescape
 from pathlib import Path

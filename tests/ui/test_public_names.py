@@ -1,7 +1,5 @@
 """`help` and errors call each function by the name under which `sim` lists it."""
 
-from __future__ import annotations
-
 import inspect
 import pickle
 import pydoc

@@ -1,7 +1,5 @@
 """The objects that the functions of `sim` return print as their answer."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Callable

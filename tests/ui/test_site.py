@@ -1,7 +1,5 @@
 """The parts of `dsim site` that need no browser, and challenges as links."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import mmap

@@ -1,7 +1,5 @@
 """Generate the parts of `docs/` that come from the code. `make reference` writes them; a test keeps them current."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tools.reference import api, arguments, combinations, commands, formats, keys, modelled, remedies

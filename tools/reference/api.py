@@ -4,12 +4,11 @@ Objects are found by importing them. Their signatures and docstrings are read fr
 attributes do not exist at run time and compiled hooks hide their signatures.
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re
 import textwrap
+from annotationlib import Format, get_annotations
 from collections.abc import Iterator
 from dataclasses import is_dataclass
 from functools import cache
@@ -254,7 +253,7 @@ def _plots() -> Iterator[str]:
 
 
 def _returned_class(function: Any) -> type | None:
-    found = function.__globals__.get(function.__annotations__.get("return"))
+    found = function.__globals__.get(get_annotations(function, format=Format.STRING).get("return"))
     return found if inspect.isclass(found) and found.__module__.startswith("sim.") else None
 
 

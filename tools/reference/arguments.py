@@ -3,11 +3,10 @@
 A signature names every argument. Its meaning is given only if the tables of keys do not have it.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 import textwrap
+from annotationlib import Format
 from pathlib import Path
 from typing import Any
 
@@ -42,7 +41,11 @@ def builder_page() -> str:
 
 
 def _described(title: str, function: Any, tables: str) -> list[str]:
-    parameters = [each for each in inspect.signature(function).parameters.values() if each.name != "self"]
+    parameters = [
+        each
+        for each in inspect.signature(function, annotation_format=Format.STRING).parameters.values()
+        if each.name != "self"
+    ]
     names = [each.name for each in parameters if each.kind is not each.KEYWORD_ONLY]
     keywords = [each.name for each in parameters if each.kind is each.KEYWORD_ONLY]
     summary, heading, arguments = (inspect.getdoc(function) or "").partition("Args:\n")

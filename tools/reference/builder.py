@@ -1,7 +1,5 @@
 """Generate `sim.build` and the methods of `sim.System` from the schema, so that a key is declared only once."""
 
-from __future__ import annotations
-
 import ast
 import json
 import re

@@ -1,7 +1,5 @@
 """Translate the JSON schema of scenarios into Python types."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

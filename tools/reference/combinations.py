@@ -1,7 +1,5 @@
 """The table of unsupported combinations, from the refusals that the test of all pairs keeps current."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Generate the command reference from the Typer application."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """Generate the list of the input formats of `dsim fit`."""
 
-from __future__ import annotations
-
 from sim.importers.formats import FORMATS, UNSUPPORTED
 
 

@@ -8,8 +8,6 @@ The page decides the first column: the order of the keys, and which share a row.
 defaults and the meanings are written anew. What follows a meaning after a full stop or a colon is the page's own.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

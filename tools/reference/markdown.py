@@ -1,7 +1,5 @@
 """Helpers that write Markdown which GitHub and MkDocs render alike."""
 
-from __future__ import annotations
-
 import inspect
 import re
 import textwrap

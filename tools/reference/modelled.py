@@ -1,7 +1,5 @@
 """Generate the list of modelled features, and the list of their tests, from the package's `modelled.toml`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Generate the list of the remedies that `Fix` chooses from, and of the settings that they move."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping

@@ -4,8 +4,6 @@ A member that is not named here is listed. To hide a member from tab completion 
 instead.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from pkgutil import resolve_name
 

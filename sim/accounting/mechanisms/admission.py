@@ -1,7 +1,5 @@
 """Limits that reject or queue requests, at servers and at clients. Those of plugins are included."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Caches: misses for lack of space or by expiry, and stampedes."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Poisonous requests, tenants that share all servers, and reconnect storms."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Connections: client pools, server limits, handshakes, windows, and connections that go stale."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """What makes reads stale, loses acknowledged writes, and lets stale writes through."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Failure detection: clients that keep calling bad instances, or stop calling good ones."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Idempotency keys, outboxes, sagas and two-phase commits, as causes of rule violations and of delays."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

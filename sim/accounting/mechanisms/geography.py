@@ -1,7 +1,5 @@
 """Latencies that come from a map or a matrix, cache purges, and stale cache entries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The batches in which consumers and channel workers do their work, and Kafka's concurrent handlers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

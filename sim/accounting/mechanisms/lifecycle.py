@@ -1,7 +1,5 @@
 """The life cycle of instances: autoscaling, starting, restarting and stopping."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Locks: mutexes, the row and table locks of databases, and distributed locks."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

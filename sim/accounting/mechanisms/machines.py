@@ -1,7 +1,5 @@
 """The resources of machines: cores, CPU quotas, shared nodes, memory and disks."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Message queues: consumers, partitions, redelivery and producers."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from statistics import fmean

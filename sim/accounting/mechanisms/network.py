@@ -1,7 +1,5 @@
 """The network: bandwidths of links, interfaces and calls, slow clients, packet loss, distance and routes."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any

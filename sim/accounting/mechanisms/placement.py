@@ -1,7 +1,5 @@
 """Where instances run: in one failure domain, on slow nodes, or far from their callers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

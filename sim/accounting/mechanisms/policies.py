@@ -1,7 +1,5 @@
 """Call policies that add load or fail calls: timeouts, retries, hedging, mirroring and routing."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean

@@ -1,7 +1,5 @@
 """The pools inside a service: worker threads, channel workers and batches."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The load that health checks put on the services that they probe."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.accounting.account import Account

@@ -1,7 +1,5 @@
 """The limited resources and the waits that processes have named."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from statistics import fmean
 

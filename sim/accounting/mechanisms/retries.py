@@ -1,7 +1,5 @@
 """Retry policies that are missing, or do not rescue the calls that fail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

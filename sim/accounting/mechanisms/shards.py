@@ -1,7 +1,5 @@
 """Shards: uneven load, calls to all of them, and resharding."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.accounting.account import Account

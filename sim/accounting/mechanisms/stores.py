@@ -1,7 +1,5 @@
 """Stores: partition limits, replication and failover. A store takes part if it has the parameters that are named."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """The handlers themselves: sequential calls, fan-out, declared service time and errors."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Properties of the traffic that fill a resource: convoys, bursts and competing traffic classes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

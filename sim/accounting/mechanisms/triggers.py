@@ -1,7 +1,5 @@
 """Triggers: the faults, rollouts and load surges that happen to a system."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence

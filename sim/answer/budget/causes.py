@@ -1,7 +1,5 @@
 """The causes of downtime that are worth naming, and those that differ between two variants."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sim.core.statistics import Estimate

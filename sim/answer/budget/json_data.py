@@ -1,7 +1,5 @@
 """The error budgets of `--json`. Times are in seconds, and shares from 0 to 1."""
 
-from __future__ import annotations
-
 from sim.answer.budget.causes import differing_causes
 from sim.answer.budget.rows import BudgetRows
 from sim.experiment.long_run.budget import Cause, EpisodeCost, ErrorBudget, LongRun

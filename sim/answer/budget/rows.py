@@ -1,7 +1,5 @@
 """Choose the subjects of the error budget: each traffic class, and the regions and flows that are worse than it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 

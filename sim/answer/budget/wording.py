@@ -1,7 +1,5 @@
 """The figures and phrases of an error budget that tables, plots and the page share."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.numbers import MISSING, DisplayUnit, format_configured_duration, format_number, format_quantity

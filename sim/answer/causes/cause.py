@@ -1,7 +1,5 @@
 """The cause of failed or slow requests as data, and the symptom that their critical paths show."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Describe the symptom at the end of a critical path. These sentences state observations, and name no mechanism."""
 
-from __future__ import annotations
-
 from sim.accounting.culprits import CUT_OFF, Culprit
 from sim.accounting.phrases import duration, names
 from sim.model.reasons import is_only, reasons_phrase

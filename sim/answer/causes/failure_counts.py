@@ -4,8 +4,6 @@ The counters say exactly how many attempts of each call failed, and why. They do
 which request. So if retries have hidden some failures, the rest is divided in proportion to the failed attempts.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Classify failed requests: their reason, and the service at which it arose."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The harm that a cause has to explain, measured in the same way in a run and in its reruns."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """One line of a causal chain."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.stored_names import StoredRecord, stored_names

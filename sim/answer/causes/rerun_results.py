@@ -1,7 +1,5 @@
 """What reruns changed and measured, as text that is saved with a cause."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.stored_names import StoredRecord, stored_names

@@ -1,7 +1,5 @@
 """Tell a service that is overloaded from one whose requests pile up because they wait for its calls."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Describe how the backlog of a queue grew."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

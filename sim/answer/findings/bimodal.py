@@ -1,7 +1,5 @@
 """Sentences about bimodal outcomes: replications that fall into two distinct groups."""
 
-from __future__ import annotations
-
 from sim.core.numbers import format_quantity
 from sim.experiment import Results
 from sim.experiment.metrics.bimodal import BimodalOutcome, RunGroup

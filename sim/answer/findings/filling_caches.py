@@ -1,7 +1,5 @@
 """Say which caches were still filling when the measurement started, so that the results show too many misses."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Detect faults that had no effect, because their target was unused or they never started."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from sim.engine.observed.outline import FaultOutline, Outline

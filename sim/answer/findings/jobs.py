@@ -1,7 +1,5 @@
 """The duration of the jobs that run once or on a schedule. They are too few for percentiles."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 

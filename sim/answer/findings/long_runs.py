@@ -1,7 +1,5 @@
 """Sentences about long runs, such as a day of traffic: whether the objective holds, and what was sampled."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """Summarize the backlog and the message outcomes of each queue."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Summarize each rollout: whether it completed or was rolled back, and how many requests the new version served."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """What the default output says about a variant beside its tables: alerts, caveats and optional measures."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

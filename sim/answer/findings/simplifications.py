@@ -3,8 +3,6 @@
 Each rule looks at what happened in the runs, not at what the scenario mentions: a disk that is idle needs no caveat.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import partial

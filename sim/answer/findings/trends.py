@@ -1,7 +1,5 @@
 """Detect what averages hide: systems that do not recover, and queues that grow until the end of the run."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Summary lines on how uncertain parameters and load extrapolation affect the results of several variants."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Format judged claims as sentences (`✗ two_zones: p99 412 ms, must be below 400 ms`) and as JUnit XML for CI."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The outcome of a variant in one line: the harm on the list of concerns, and the objectives that it misses."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

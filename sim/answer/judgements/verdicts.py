@@ -1,7 +1,5 @@
 """The wording of verdicts, which the terminal, the page, notebooks and JSON share: one line each, the worst first."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 

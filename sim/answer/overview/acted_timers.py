@@ -3,8 +3,6 @@
 That a value acted does not show that it decided anything, so the output only names it, with its origin.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass

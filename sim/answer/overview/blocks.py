@@ -1,7 +1,5 @@
 """The blocks of the default output, before they are rendered for a terminal, a notebook or Markdown."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 

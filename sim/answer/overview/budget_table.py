@@ -1,7 +1,5 @@
 """Lay out the error budget: the variants side by side, or the lines of each subject and variant."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """One timeline for some variants, from the logs of one replication. What they share stands once."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

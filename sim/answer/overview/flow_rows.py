@@ -1,7 +1,5 @@
 """Choose the rows of the first table: each traffic class, and whatever else differs or is harmed."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

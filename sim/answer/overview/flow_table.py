@@ -1,7 +1,5 @@
 """Lay out the first table: the variants side by side, or one line for each flow and variant."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The lines that open the default output, and the headline that every other view takes from them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import NamedTuple

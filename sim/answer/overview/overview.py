@@ -1,7 +1,5 @@
 """Assemble the default output for some results, or for a comparison of their variants."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The lines that limit what the figures mean: uncertain parameters, warm-ups, unshared work and simplifications."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sim.answer.findings.filling_caches import FILLING

@@ -1,7 +1,5 @@
 """The lines about resources: each saturated one once, or the busiest one of a healthy system."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
 from sim.answer.overview.blocks import Line, labelled

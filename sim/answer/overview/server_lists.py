@@ -1,7 +1,5 @@
 """Which instances were running, and which of them each caller listed, at any time of one run."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

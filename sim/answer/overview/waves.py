@@ -1,7 +1,5 @@
 """The events of one run as lines. A wave has the events of one kind and origin, from the first to the last."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The table *Why*: where the flows that decide a verdict, or that are harmed, fail or spend their time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The rows of a breakdown as a table of text. The terminal, notebooks, the page and the report all show these."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Choose the breakdowns of the default output: those of the cells that decide a verdict, or of the harmed flows."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

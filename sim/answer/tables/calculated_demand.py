@@ -1,7 +1,5 @@
 """The demand that `dsim explain` calculates for a row of the table of resources. Only the JSON has it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from statistics import fmean
 from typing import TYPE_CHECKING

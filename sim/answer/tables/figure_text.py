@@ -1,7 +1,5 @@
 """Format the shares and times of the tables."""
 
-from __future__ import annotations
-
 from sim.core.numbers import format_quantity, format_utilization
 
 

@@ -1,7 +1,5 @@
 """Read the figures of the output from `select`, and format them. A figure is one cell of `Selection.table`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple

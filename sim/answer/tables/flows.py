@@ -1,7 +1,5 @@
 """The flows of some variants, their parts by endpoint and by region, and which of them are harmed."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The flow that holds most of a resource, under the name that the tables give it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

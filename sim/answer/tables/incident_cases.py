@@ -1,7 +1,5 @@
 """Match the incidents of all runs of some variants. A written one has the same times in all, and a random one none."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

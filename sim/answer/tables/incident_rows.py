@@ -1,7 +1,5 @@
 """The impacts of one incident on each flow and queue that it harmed."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Word the cost of each incident: the mean over the runs with its range, and when the harm began and ended."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean

@@ -3,8 +3,6 @@
 No resource need show it: an instance that refuses connections is idle, and so may be one that waits for slow I/O.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

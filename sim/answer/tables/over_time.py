@@ -1,7 +1,5 @@
 """The table *Over time*: each harmed flow and each resource that stays saturated, in each phase."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

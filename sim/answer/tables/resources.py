@@ -1,7 +1,5 @@
 """The table of resources: every saturated one and the busiest others, ranked."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple

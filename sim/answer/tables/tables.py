@@ -1,7 +1,5 @@
 """The tables of incidents, of the time axis and of resources, for one variant or for several."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """The one time axis of all variants. It is cut at written times, or into equal parts, never at what was measured."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Write the chain of each large group of harmed requests: what happened to it, and the events that were logged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property

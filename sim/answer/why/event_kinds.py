@@ -1,7 +1,5 @@
 """The state changes in a run's log: how each reads, what ends it, and what can cause it."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,7 +1,5 @@
 """Read the faults and the journal of a run as events, and link each state change to its cause."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Follow the events that some requests met back to their trigger."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 

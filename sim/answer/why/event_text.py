@@ -1,7 +1,5 @@
 """Word the events of a causal chain, with the settings that timed them."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Sequence

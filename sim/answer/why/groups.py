@@ -1,7 +1,5 @@
 """Group the harmed requests by where and how they ended or waited, and say which resources lie on their chain."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Find the scenario of some results, without running any of the user's code."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The timeline of the first request that violates a rule for its business effects."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import NamedTuple

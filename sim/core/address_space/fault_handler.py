@@ -5,8 +5,6 @@ system calls, and passes every other fault on to the handler that it has replace
 those of Linux on x86-64 and ARM64: mmap(2), sigaction(2).
 """
 
-from __future__ import annotations
-
 import ctypes
 import signal
 from collections.abc import Iterator

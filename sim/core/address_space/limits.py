@@ -1,7 +1,5 @@
 """The limits that count untouched memory: `ulimit -v`, `ulimit -d` and Linux's strict overcommit."""
 
-from __future__ import annotations
-
 import math
 import os
 import re

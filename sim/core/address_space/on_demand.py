@@ -8,8 +8,6 @@ A signal handler cannot raise an exception. Instead, growth interrupts the kerne
 run while there is still room.
 """
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import re

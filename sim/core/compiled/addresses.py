@@ -4,8 +4,6 @@ These are the interpreted versions, in which an address is the key of a Python o
 `sim.core.compiled.compiler`, it is a memory address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any

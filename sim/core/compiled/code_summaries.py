@@ -5,8 +5,6 @@ bytecode, however, so a source counts only if it compiles to that bytecode. Pars
 file are kept in the user's cache.
 """
 
-from __future__ import annotations
-
 import ast
 import json
 import sys

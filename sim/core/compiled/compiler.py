@@ -4,8 +4,6 @@ Each kernel function is compiled once for its declared types, and calls the comp
 entry points are emitted as machine code, with everything that they call linked in.
 """
 
-from __future__ import annotations
-
 import gc
 import sys
 import warnings

@@ -1,7 +1,5 @@
 """Compilation options and declared function types, shared by the loader and the compiler."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ generator seeded with `key`. Keys form a tree: `derive` gives a child's key by a
 hashes the seed and the stream's *name*, never its index, so that adding a component leaves the others' draws alone.
 """
 
-from __future__ import annotations
-
 import hashlib
 
 import numpy as np

@@ -4,8 +4,6 @@ All tables lie in one record. Without these hints, LLVM assumes that any store m
 features are on as often as off. No hint changes a result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any
 

@@ -5,8 +5,6 @@ Range 2^-30 s (about 1 ns) to 2^14 s (4.5 h); what lies outside counts in the fi
 maximum, mean and variance are kept apart). Zero falls in the first bin.
 """
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 

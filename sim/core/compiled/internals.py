@@ -13,8 +13,6 @@
 An optimization is disabled if Numba lacks what it needs, or if `DSIM_NUMBA_WITHOUT` names it or is `all`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import cache, wraps

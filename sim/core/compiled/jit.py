@@ -7,8 +7,6 @@ so an edit recompiles only the units that contain the edited code. The kernel ca
 contains none of their code.
 """
 
-from __future__ import annotations
-
 import ctypes
 import shutil
 import sys

@@ -17,8 +17,6 @@ with `draw: attempt` use the fresh key, so that a retry draws anew; `draw: reque
 attempts. Within a key, the purposes below number the words.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -5,8 +5,6 @@ Python or Numba. `<platform>/<unit>.o` holds a checksum, the unit's hash, and th
 unit still has that hash.
 """
 
-from __future__ import annotations
-
 import os
 import platform
 import sys

@@ -3,8 +3,6 @@
 This module imports Numba, so it is imported only when a unit is compiled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from types import CodeType, FunctionType

@@ -1,7 +1,5 @@
 """Helpers that declare the row types of the kernel's tables."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

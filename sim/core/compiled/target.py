@@ -1,7 +1,5 @@
 """The LLVM target machine, its object files, and the callback through which compiled code reports an exception."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import pickle

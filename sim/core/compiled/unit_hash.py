@@ -6,8 +6,6 @@ except the code generator. A value of an unknown kind makes the hash random: com
 stale code.
 """
 
-from __future__ import annotations
-
 import builtins
 import os
 import re

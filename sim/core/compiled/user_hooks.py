@@ -1,7 +1,5 @@
 """Prepare a user's functions for the compiler: identify what they depend on, and make their mistakes visible."""
 
-from __future__ import annotations
-
 import ast
 import builtins
 import inspect

@@ -4,8 +4,6 @@ A process with DSIM_TARGET=wasm32 compiles the same sources into WebAssembly obj
 `sim.ui.site.kernel` links those into one shared library, which is loaded here.
 """
 
-from __future__ import annotations
-
 import ctypes
 import os
 import re

@@ -4,8 +4,6 @@ A buffer comes from new memory, whose pages cost nothing until they are written.
 written pages have been cleared.
 """
 
-from __future__ import annotations
-
 import ctypes
 import gc
 import weakref

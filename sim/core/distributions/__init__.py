@@ -1,7 +1,5 @@
 """Distributions of durations and sizes. `sample` and `draw_many` are compiled; Numba is imported when they are used."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The base class of distributions, their registry, and their compiled form."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 

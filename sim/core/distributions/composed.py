@@ -1,7 +1,5 @@
 """Distributions composed of others: hyperexponential, mixture, shifted and scaled."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Any, ClassVar

@@ -1,7 +1,5 @@
 """Distributions through known points: the percentiles of a dashboard, or the buckets of a histogram."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

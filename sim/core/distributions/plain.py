@@ -1,7 +1,5 @@
 """Distributions that are sampled by closed-form inversion of one uniform number."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Any, ClassVar

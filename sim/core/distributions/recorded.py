@@ -1,7 +1,5 @@
 """Distributions of recorded values, sampled at random or replayed in order."""
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self

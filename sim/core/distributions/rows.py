@@ -1,7 +1,5 @@
 """The kernel's table of distributions: one row each, plus a shared array of their data."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Sequence
 

@@ -6,8 +6,6 @@ end of the floating-point grid. Interpreted and compiled draws are equal to the 
 functions of `math` only.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Distributions given by mean and spread: truncated normal, lognormal, gamma and Erlang."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import ClassVar

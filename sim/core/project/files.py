@@ -1,7 +1,5 @@
 """Observe the files that a user's code reads. Files that only a library's compiled code opens are not seen."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import sys

@@ -3,8 +3,6 @@
 Each is read once, because a process keeps the code that it has imported, even if the library is upgraded meanwhile.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Iterable, Iterator

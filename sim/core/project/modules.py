@@ -3,8 +3,6 @@
 They run from their source. Python's cached bytecode would miss an edit within one second.
 """
 
-from __future__ import annotations
-
 import linecache
 import os
 import sys

@@ -1,7 +1,5 @@
 """Find the variables and imports that functions use. This reads their bytecode, since a notebook has no source file."""
 
-from __future__ import annotations
-
 import dis
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress

@@ -4,8 +4,6 @@
 Small computations use the substitutes on every platform, because importing SciPy takes longer than they do.
 """
 
-from __future__ import annotations
-
 import sys
 from importlib import import_module
 from typing import Any

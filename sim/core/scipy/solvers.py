@@ -1,7 +1,5 @@
 """Roots, shortest paths and linear programs by textbook methods, for small problems."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 import numpy as np

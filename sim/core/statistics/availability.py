@@ -1,7 +1,5 @@
 """Availability estimates: the share of requests that succeeded, or of windows that met an objective."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 

@@ -10,8 +10,6 @@ Critical values are the 99 % quantiles of the largest such ratio in normal sampl
 tails. So a normal sample is split in at most 1 % of all cases. The caller sets the smallest gap that matters.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

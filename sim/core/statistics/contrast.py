@@ -1,7 +1,5 @@
 """The difference between two variants, with the inputs needed for its confidence interval."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

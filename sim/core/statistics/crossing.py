@@ -8,8 +8,6 @@ delete-one jackknife of the whole estimate (Efron & Tibshirani, An Introduction 
 needs no model of the correlation between loads.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """An estimate with its confidence interval, or the reason why it has none."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

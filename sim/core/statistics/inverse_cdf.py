@@ -4,8 +4,6 @@ SciPy has both, but importing `scipy.special` takes a fifth of the time of a sma
 functions with SciPy's.
 """
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 from statistics import NormalDist

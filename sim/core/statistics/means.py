@@ -4,8 +4,6 @@ Replications are independent and identically distributed by construction, and ea
 requests, so Student's interval holds (Law, Simulation Modeling and Analysis, 5th ed., section 9.4.1).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

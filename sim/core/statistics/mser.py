@@ -14,8 +14,6 @@ runs unsteady (Hoad, Robinson & Davies, Journal of the Operational Research Soci
 out, in 2 % with a quarter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -5,8 +5,6 @@ within each pair, and its uncertainty comes from the spread of the differences (
 5th ed., sections 10.2.1 and 11.2); noise that the two have in common cancels.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ closed-loop users send many more requests while they fail fast, and those runs w
 runs there were. The error of the pooled ratio is that of the jackknife which leaves out one run at a time.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

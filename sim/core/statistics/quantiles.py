@@ -14,8 +14,6 @@ wholly below the true p99 too often: at M/M/1, ρ = 0.7, in 6 to 8 % of interval
 due.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from statistics import NormalDist

@@ -5,8 +5,6 @@ value is the sum over all replications divided by the sum. Its error is the jack
 replication at a time (Efron & Tibshirani, An Introduction to the Bootstrap, chapter 11).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

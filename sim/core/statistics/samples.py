@@ -4,8 +4,6 @@ There are three kinds: an average, a quantile pooled over all requests, and a su
 replication.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The functions of `scipy.special` that dsim uses, with SciPy's names and arguments, to about seven digits or more."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Estimate how many replications would decide whether two variants differ or are equal."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import Literal

@@ -4,8 +4,6 @@ A column uses one number format. An ambiguous cell such as `1,043` (1043 or 1.04
 cells. If they do not resolve it, an error asks the user.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

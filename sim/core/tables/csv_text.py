@@ -1,7 +1,5 @@
 """Write CSV files in which a spreadsheet takes no text for a formula."""
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING, Any
 

@@ -4,8 +4,6 @@ The JSON layouts are those of Prometheus' `/api/v1/query_range`, of the AWS CLI'
 (commit 07a9fdb5) and `get-metric-data` (2d02c908), and of Grafana's `DataFrameJSON`.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

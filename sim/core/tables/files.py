@@ -1,7 +1,5 @@
 """Read columns of numbers from CSV, JSON Lines and Parquet files. All table readers use this module."""
 
-from __future__ import annotations
-
 import os
 import re
 import warnings

@@ -1,7 +1,5 @@
 """Read JSON Lines, or a JSON file with a list of objects, as a table, with one row for each object."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 Spreadsheets use `;` in locales with a decimal comma, and put titles above the header.
 """
 
-from __future__ import annotations
-
 import csv
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Read the pipe tables of a Markdown page. The text around them is ignored."""
 
-from __future__ import annotations
-
 import os
 import re
 from html import unescape

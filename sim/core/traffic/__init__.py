@@ -1,7 +1,5 @@
 """Arrival processes. Their compiled samplers are in `sim.core.traffic.kernel`."""
 
-from __future__ import annotations
-
 from sim.core.traffic import once  # noqa: F401 (registers itself)
 from sim.core.traffic.base import ARRIVAL, ARRIVALS, Arrivals, lower_arrivals
 from sim.core.traffic.cron import Cron

@@ -1,7 +1,5 @@
 """The base class of arrival processes, their registry, and the row that holds their state in the kernel."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, fields, replace
 from typing import ClassVar, Self

@@ -1,7 +1,5 @@
 """Parse the timestamps of recorded requests: plain numbers, log dates, Unix times, and spreadsheet serial days."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from pathlib import Path
 from typing import TYPE_CHECKING

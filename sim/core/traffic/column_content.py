@@ -1,7 +1,5 @@
 """Classify a column by its cells, to choose among the columns that may hold times."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable

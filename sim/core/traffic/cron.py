@@ -1,7 +1,5 @@
 """`cron`: arrivals at the times given by a cron expression."""
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Recognize and read dates, Unix times and spreadsheet serial days in a column of times."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`every`: batches of arrivals at a fixed interval."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The fields of requests: values that are read from a trace or drawn, and that processes get as arguments."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

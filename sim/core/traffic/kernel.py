@@ -4,8 +4,6 @@ The draw behind arrival i is word i of the source's key (a standard exponential)
 rate alone is changed keeps its draws. Sojourns and gaps have keys of their own, derived from the source's.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

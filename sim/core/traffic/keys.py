@@ -1,8 +1,6 @@
 """Distributions of the data keys that requests access (uniform, hot keys, Zipf, sequential), and the bit masks of
 request labels."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """`once`: a single arrival, such as one run of a batch job."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Stationary arrival processes: Poisson, constant, renewal, MMPP and closed-loop."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar

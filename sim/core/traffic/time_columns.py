@@ -1,7 +1,5 @@
 """Find what the numbers in a column of times mean: the unit that its header names, or compact dates and times."""
 
-from __future__ import annotations
-
 import re
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """`trace`: arrivals replayed from a recorded file."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ Introduction to Stochastic Processes, 1975, section 4.7; Lewis & Shedler, Naval 
 1979, compare it with thinning). No draw is thrown away: a higher rate moves every arrival forward, none out of step.
 """
 
-from __future__ import annotations
-
 import math
 from abc import abstractmethod
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The keep-alives by which a client finds out that a connection is dead. They are skipped while it is steady."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sim.engine.connections.tcp import HEADER_BYTES, TcpConnection

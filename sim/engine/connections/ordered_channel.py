@@ -1,7 +1,5 @@
 """One direction of a TCP connection of the control plane: messages arrive in order, and a lost one blocks the rest."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ keep-alive fails (`keep_alives`). All pending requests then end as `reset`, and 
 Departures: acknowledgements take no time and are never lost; the server sends no keep-alives of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

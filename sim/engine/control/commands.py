@@ -1,7 +1,5 @@
 """The control-plane commands of one replicated log, in commit order."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

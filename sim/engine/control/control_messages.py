@@ -8,8 +8,6 @@ A lost message is retransmitted, by the rules of the transport `ideal`, while it
 and acknowledgements are not modelled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise

@@ -3,8 +3,6 @@
 Noting changes no result. Compiled code notes nothing; `recording.failure_reasons` finds its reasons afterwards.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable

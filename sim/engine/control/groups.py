@@ -1,7 +1,5 @@
 """Replicated logs in the kernel's tables, and the control plane's interface to their members."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from typing import Any, NamedTuple, Protocol
 

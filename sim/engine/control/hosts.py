@@ -4,8 +4,6 @@ A host is an instance, which faults affect like any process, or a traffic source
 a new incarnation; the timers and callbacks of earlier ones are dropped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from functools import partial

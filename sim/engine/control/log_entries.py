@@ -1,7 +1,5 @@
 """The entries of an event log."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, Literal, NamedTuple
 

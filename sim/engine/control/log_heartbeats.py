@@ -4,8 +4,6 @@ Results must not depend on whether steady heartbeats are skipped. Therefore only
 log, and a commit that a request or a state machine waits for is left to the append that the leader sends at once.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 

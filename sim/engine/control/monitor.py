@@ -5,8 +5,6 @@ manifests. CPU use is the growth of a counter between two scrapes, so an instanc
 scrape on, and none while it is dead or paused.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 from sim.core.compiled.draws import draw, stream_key

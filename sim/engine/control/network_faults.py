@@ -1,7 +1,5 @@
 """Apply network faults to a running simulation: partitions, loss, latency and changed links."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from math import prod
 from typing import TYPE_CHECKING

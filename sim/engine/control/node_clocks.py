@@ -4,8 +4,6 @@ The monotonic clock (CLOCK_MONOTONIC, POSIX.1-2017, clock_getres) drifts and nev
 (CLOCK_REALTIME) drifts with it, starts with an offset and can be set. Quartz drifts by tens of parts per million.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf, nextafter
 from typing import Any

@@ -6,8 +6,6 @@ the past, and the ordinary code replays those up to now. The state and the messa
 nothing had been skipped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

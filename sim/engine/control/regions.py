@@ -1,7 +1,5 @@
 """The region at which users enter a service."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

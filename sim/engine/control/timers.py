@@ -3,8 +3,6 @@
 The time of tick k is computed from k alone, so it is exactly the same whether earlier ticks fired or were skipped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import ceil, inf
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Source: `TopologyCache.SetNodes` in topologycache.go of Kubernetes 1.34, which l
 and those that are not ready.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Collection
 from types import SimpleNamespace

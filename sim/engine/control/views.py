@@ -4,8 +4,6 @@ A view is an interned, immutable list in the kernel's tables, which a client's c
 collected when the tables are full.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import product
 

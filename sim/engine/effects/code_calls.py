@@ -1,7 +1,5 @@
 """Number the calls that Python code makes, for the items of a request (`sim.model.steps.effects.items`)."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Hashable
 

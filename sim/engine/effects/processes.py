@@ -1,7 +1,5 @@
 """Tell the check of effects what only the code of processes decides: which are possible, and which are pending."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

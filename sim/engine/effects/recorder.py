@@ -1,7 +1,5 @@
 """Keep the effect log of one run, drive recovery, and log the verdicts at the end."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Fill the kernel's tables for effects."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence

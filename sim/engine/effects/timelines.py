@@ -1,7 +1,5 @@
 """Describe what happened to one request, from its entries in the effect log."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Iterator

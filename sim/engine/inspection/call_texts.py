@@ -1,7 +1,5 @@
 """The texts of calls to a store's client, and of their outcomes."""
 
-from __future__ import annotations
-
 import ast
 import linecache
 from collections.abc import Mapping, Sequence

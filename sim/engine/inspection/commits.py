@@ -1,7 +1,5 @@
 """Two-phase commits: which calls prepare and decide, and what each database and coordinator knows."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

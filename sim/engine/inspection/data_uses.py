@@ -1,7 +1,5 @@
 """How the events of a log relate to the keys of stores and the messages of queues."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from dataclasses import dataclass, field
 from enum import Enum, auto

@@ -1,7 +1,5 @@
 """Record the messages, state changes and faults in windows of a run, by simulating it again."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

@@ -3,8 +3,6 @@
 A daemon shows its state by `_visible_state`. A compiled store joins in by a component's `_inspect(writer)`.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """Short texts for the messages of built-in protocols."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Say what had become of a traced message by a given time."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from math import inf
 from typing import NamedTuple

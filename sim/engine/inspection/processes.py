@@ -1,7 +1,5 @@
 """The state of a user's process: its public attributes."""
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from collections.abc import Iterator, Mapping

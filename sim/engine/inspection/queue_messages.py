@@ -1,7 +1,5 @@
 """Log the path of a published message: to its broker, to each consumer, and to the commit of its offset."""
 
-from __future__ import annotations
-
 from collections import defaultdict, deque
 from collections.abc import Callable
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The messages and logs of the kernel's replica groups: Raft's entries, and a database's write-ahead log."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any

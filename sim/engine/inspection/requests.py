@@ -1,7 +1,5 @@
 """Requests and their responses as messages, from the kernel's traces."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import isnan
 

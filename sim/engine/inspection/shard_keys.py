@@ -1,7 +1,5 @@
 """The fields that show the keys of a shard."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sim.engine.control.log_entries import State

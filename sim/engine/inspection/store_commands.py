@@ -1,7 +1,5 @@
 """Log the commands of stores with their keys, and with the arguments and results that the user's code saw."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence

@@ -4,8 +4,6 @@ A key is compared before and after each of its commands, so their order is exact
 simulation compares the keys that were used last and a few of the others in turn.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, field

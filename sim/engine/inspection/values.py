@@ -1,7 +1,5 @@
 """Log the values that each server of a store has, for the keys that commands have used last."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable
 

@@ -1,7 +1,5 @@
 """The interface through which protocols write to the detailed event log."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Hashable
 from typing import TYPE_CHECKING

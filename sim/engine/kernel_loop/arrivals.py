@@ -1,7 +1,5 @@
 """Compiled code that starts requests: open-loop arrivals, closed-loop users and control-plane probes."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

@@ -1,7 +1,5 @@
 """Compiled code that passes each event to its handler."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

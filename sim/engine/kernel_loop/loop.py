@@ -4,8 +4,6 @@
 Neither raises or allocates: the tables' capacity is checked before each event.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address, integers_at

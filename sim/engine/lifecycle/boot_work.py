@@ -4,8 +4,6 @@ A booting process is dead in the kernel's tables. Its work is therefore done by 
 has the weight and the CPU cap of the instance. A CPU limit acts as a steady cap here, without throttling periods.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sim.engine.clock import Environment, Process

@@ -1,7 +1,5 @@
 """Tell the kernel which servers of caches have started empty, in the records of `sim.model.steps.refill`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The start and end times of each occurrence (episode) of a fault."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import count, takewhile
 

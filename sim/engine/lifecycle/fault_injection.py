@@ -1,7 +1,5 @@
 """The part of the `Cluster` API that injects faults into a running simulation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from math import prod

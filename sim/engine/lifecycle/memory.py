@@ -5,8 +5,6 @@ is immediate, then 10 s, 20 s, 40 s … up to 300 s, and it resets after ten min
 time is added.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal
 

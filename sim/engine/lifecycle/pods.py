@@ -10,8 +10,6 @@ Instances never move: a service has stopped instances (slots) on its nodes, and 
 Departure: the scheduler knows at once that a node is dead, whereas the real one uses it until it is marked not ready.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Resampling is the circular block bootstrap (Politis and Romano, A circular block
 data, 1992). The record is a circle, so every outage is equally likely to be drawn, also in a last partial week.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from functools import lru_cache

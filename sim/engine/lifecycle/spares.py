@@ -5,8 +5,6 @@ and then ends. Its registry sees both like any other start and stop. Without a r
 when it is up until it receives SIGTERM.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import TYPE_CHECKING

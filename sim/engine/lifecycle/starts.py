@@ -7,8 +7,6 @@ et al., Don't Get Caught in the Cold, Warm Up Your JVM, OSDI 2016). HotSpot comp
 crosses a threshold (`Tier4InvocationThreshold`), so warm-up can be given in requests, and an idle instance stays cold.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 from sim.core.compiled.draws import stream_key

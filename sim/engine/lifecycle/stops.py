@@ -5,8 +5,6 @@ process that finishes its requests behaves like `Server.Shutdown` of Go 1.24's `
 at growing intervals until it is idle.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Give a stopped instance a new version. It keeps its name, node, disk and place in the balancers' hash rings."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sim.engine.kernel_loop import loop

@@ -11,8 +11,6 @@ The rules are those of nginx's `ngx_http_file_cache.c` (`ngx_http_file_cache_loc
 Taking and releasing a lock cost no time and no command of the store.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from math import inf

@@ -5,8 +5,6 @@ process, it waits for itself. Go's `singleflight` and peers of `groupcache` have
 deadline ends it.
 """
 
-from __future__ import annotations
-
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 

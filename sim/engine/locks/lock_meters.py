@@ -3,8 +3,6 @@
 The rows of a table share one meter, so that memory does not grow with their number.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

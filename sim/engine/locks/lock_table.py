@@ -4,8 +4,6 @@ Follows PostgreSQL's lock manager (`src/backend/storage/lmgr/README`, commit 178
 conflicts with a holder or with an earlier waiter, so a waiting exclusive request blocks all later shared ones.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator
 from dataclasses import dataclass, field
 from itertools import islice

@@ -1,7 +1,5 @@
 """Measure how long locks are held and waited for, and log the most contended ones when the measured interval ends."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Hashable
 from dataclasses import dataclass, field

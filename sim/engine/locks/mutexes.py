@@ -1,7 +1,5 @@
 """Run `mutex` steps: each process has its own locks, which a crash releases."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The fencing tokens that requests carry."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Writes brokers, their queues and consumers, and the channels between workers into the kernel's tables."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 

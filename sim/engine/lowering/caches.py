@@ -1,7 +1,5 @@
 """Sets up the kernel's tables for caches of call responses."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Any

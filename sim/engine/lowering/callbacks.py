@@ -1,7 +1,5 @@
 """Let the compiled kernel call hooks that are plain Python."""
 
-from __future__ import annotations
-
 import ctypes
 import sys
 from collections.abc import Callable

@@ -1,8 +1,6 @@
 """Write the client-side policies of calls (filters, such as retries) into the kernel's tables, with each server's
 locality relative to its clients."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Write the flows of background work into the kernel's tables: their counters, and the collectors of their batches."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.names import BacklogName, CallerName, Endpoint, FlowName

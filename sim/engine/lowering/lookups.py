@@ -1,7 +1,5 @@
 """Allocate the lookup tables of hashing balancers (`sim.kernel.rpc.hash_tables`)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

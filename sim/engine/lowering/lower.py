@@ -1,7 +1,5 @@
 """Translate a resolved model into the kernel's tables (in compiler terms, lower it)."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from math import inf
 from typing import Any

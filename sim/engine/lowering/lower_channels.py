@@ -1,7 +1,5 @@
 """Write the clients' load balancers and connection pools into the kernel's tables."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.memory import sparse_zeros

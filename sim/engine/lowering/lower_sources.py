@@ -1,7 +1,5 @@
 """Write a model's traffic classes (sources of requests) into the kernel's tables."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

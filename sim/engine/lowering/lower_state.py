@@ -1,7 +1,5 @@
 """The state that all stages share while they translate a model into the kernel's tables."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

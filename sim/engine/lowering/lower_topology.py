@@ -1,7 +1,5 @@
 """Write a model's nodes, services and instances into the kernel's tables."""
 
-from __future__ import annotations
-
 from math import inf
 
 import numpy as np

@@ -4,8 +4,6 @@ Compiled code follows row indexes without bounds checks, so a wrong one would co
 therefore checked once, before the run.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.compiled.histogram import BINS

@@ -5,8 +5,6 @@ database (Beyer and others, Site Reliability Engineering, 2016, chapter 22). A c
 count.
 """
 
-from __future__ import annotations
-
 import math
 
 from sim.core.parameters import Parameter

@@ -1,7 +1,5 @@
 """Availability measures: the share of successful requests, and of the time windows that met the objective."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

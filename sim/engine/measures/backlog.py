@@ -1,7 +1,5 @@
 """The backlog in seconds: the longest time that an item of a flow has waited until its work began."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 

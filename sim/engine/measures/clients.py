@@ -1,7 +1,5 @@
 """The shares of affected or unserved tenants, of disconnected long-lived clients, and of incomplete answers."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 

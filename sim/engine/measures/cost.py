@@ -1,7 +1,5 @@
 """Measures of what a design costs: node-hours, core-hours, and money per month."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

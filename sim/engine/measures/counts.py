@@ -1,7 +1,5 @@
 """The counts of a flow's items, and what happens to jobs on their way. Selections and `Results.flows` show them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Collection
 from functools import partial

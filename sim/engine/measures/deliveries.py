@@ -1,8 +1,6 @@
 """The end-to-end latency of a consumer, from the start of a request until its message is handled, and the share of
 the messages that are handled. Claims name the consuming service: `indexer.delivery_p99 < 60s`."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.numbers import MISSING

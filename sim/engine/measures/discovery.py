@@ -4,8 +4,6 @@ A time is the mean over the events of all runs. An event that was not over when 
 is left out, and a note says so. A total is the mean over the runs, each from time 0.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import asdict, dataclass, replace

@@ -1,8 +1,6 @@
 """End-to-end completion: the share of requests whose work, including queued messages, is done, and how long it
 takes."""
 
-from __future__ import annotations
-
 from sim.engine.measures.availability import SuccessShare
 from sim.engine.measures.latency import QUANTILES, LatencyQuantile
 from sim.engine.measures.measure import FlowKind, register

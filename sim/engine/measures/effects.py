@@ -1,7 +1,5 @@
 """Violations of the rules for business effects, and the time until a request's effects are consistent."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.numbers import format_quantity

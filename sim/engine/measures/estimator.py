@@ -1,7 +1,5 @@
 """The one step from a measure's samples to its value and interval. Every view of a run takes it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from functools import reduce

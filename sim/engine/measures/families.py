@@ -1,7 +1,5 @@
 """The measures that have a number in their name: any percentile, and the share that succeeds within any time."""
 
-from __future__ import annotations
-
 import math
 import re
 

@@ -1,7 +1,5 @@
 """The input of measures for any flow in any periods: its merged items in each run, and nothing else of those runs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property

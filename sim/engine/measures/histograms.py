@@ -1,7 +1,5 @@
 """Share the dense form of a latency histogram among the percentiles, verdicts and tables that read it."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.recent import RecentValues

@@ -1,7 +1,5 @@
 """What incidents cost a flow or a queue (`sim.engine.observed.impacts`)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The cost of instances: their time from start to end, including boot and drain. A crashed instance still costs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

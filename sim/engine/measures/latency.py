@@ -1,7 +1,5 @@
 """Latency measures. In `p99`, failed and unfinished requests rank as +∞; `p99_ok` and the mean exclude them."""
 
-from __future__ import annotations
-
 from sim.core.statistics import Latencies
 from sim.core.statistics.quantiles import count_below
 from sim.engine.measures.histograms import shared_histogram

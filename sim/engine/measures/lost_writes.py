@@ -1,8 +1,6 @@
 """The lost-writes measure: writes that a database acknowledged, but that are missing on the new primary after a
 failover."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.numbers import format_quantity

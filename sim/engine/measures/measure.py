@@ -1,8 +1,6 @@
 """The base class of measures: the metrics, such as p99 latency or availability, by which runs are judged. Tables,
 claims, verdicts, sweeps, capacity searches, JSON and the web page read its fields."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The messages that consumers gave up on."""
 
-from __future__ import annotations
-
 from sim.core.numbers import format_quantity
 from sim.core.statistics import Estimate
 from sim.core.words import listed

@@ -3,8 +3,6 @@
 Every function that takes a measure accepts both.
 """
 
-from __future__ import annotations
-
 import re
 
 from sim.core.statistics import Estimate

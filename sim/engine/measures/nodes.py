@@ -1,7 +1,5 @@
 """Measures of node drains, and of pods that wait for a node."""
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Rate measures: offered load, throughput, and goodput (successes within the latency objective)."""
 
-from __future__ import annotations
-
 import math
 
 from sim.engine.measures.measure import Measure, MeasureInput, register

@@ -1,7 +1,5 @@
 """The time to recover: from the end of a fault or load spike until errors, latency and queues are back to normal."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Measures of the kubelets' actions: restarts, and kills at the end of a grace period."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 

@@ -3,8 +3,6 @@
 They are declared here so that a scenario's claims can be read without it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from sim.core.numbers import Kind

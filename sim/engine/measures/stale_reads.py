@@ -1,7 +1,5 @@
 """Stale reads: the share of reads that returned an older version than the last acknowledged write of their key."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 

@@ -1,7 +1,5 @@
 """The share of time for which a service was throttled by its CPU limit."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

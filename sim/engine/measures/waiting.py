@@ -1,7 +1,5 @@
 """The mean number of jobs that wait in the queue, the channel or the outbox of a flow."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 

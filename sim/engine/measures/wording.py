@@ -1,7 +1,5 @@
 """Clauses about the values of measures. Verdicts and chart titles share them."""
 
-from __future__ import annotations
-
 import re
 
 _SUBJECTS = {

@@ -1,7 +1,5 @@
 """The measures of workloads: violations of guarantees, messages per operation, and the stable latency of broadcasts."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Literal

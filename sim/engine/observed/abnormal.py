@@ -3,8 +3,6 @@
 docs/reference/recovery.md gives the thresholds.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import NamedTuple

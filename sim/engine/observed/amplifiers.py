@@ -1,7 +1,5 @@
 """Caches and retries of a model: the calls whose number per request depends on the load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

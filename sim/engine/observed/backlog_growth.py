@@ -1,7 +1,5 @@
 """Find the backlogs of services and queues that keep growing while nothing disturbs the system."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import numpy as np

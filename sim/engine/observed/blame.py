@@ -4,8 +4,6 @@ A request is followed down its critical path (Chow et al., "The Mystery Machine"
 failed or took longest. A wait for a worker or a connection is followed into the request that held it.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The lookups and hits of a cache in each part of the measured interval, as the journal holds them."""
 
-from __future__ import annotations
-
 import json
 from typing import NamedTuple
 

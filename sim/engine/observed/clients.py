@@ -1,7 +1,5 @@
 """The availability of tenants and of long-lived connections, as a run's event log holds it."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Collection

@@ -5,8 +5,6 @@ After an incident, that is a run which has not recovered (`impacts`). Without on
 the run is compared with its own start. docs/reference/recovery.md gives the thresholds.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ In the journal (`Run.control`), the component `truth` records what happened to a
 client balances over from then on, and each registry its own decisions. Spans are half-open.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

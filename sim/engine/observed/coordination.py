@@ -14,8 +14,6 @@ stale writes
     Writes by a former lock holder: `stale` if the protected resource accepted them, `fenced` if it rejected them.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

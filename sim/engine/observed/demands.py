@@ -1,7 +1,5 @@
 """The CPU time that a scenario declares for the requests of a service. It divides the use of cores among flows."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Mapping

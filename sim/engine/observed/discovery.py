@@ -27,8 +27,6 @@ A time is inf if the event was not noticed before the instance returned or the r
 to notice.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The results of checking a run's business effects, as its event log holds them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The reasons for which the attempts of each call failed in a run."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple, Protocol
 

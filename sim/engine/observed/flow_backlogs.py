@@ -1,7 +1,5 @@
 """Find the flows of background work whose backlog is harm. It is judged in seconds, never by a number of messages."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.names import BacklogName, FlowName

@@ -1,7 +1,5 @@
 """The measurements of a run's flows by period, traffic class and region. Any set of them merges into a `Scope`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import product

@@ -1,7 +1,5 @@
 """The flows of a run: each endpoint that a traffic class calls, and each kind of background work."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

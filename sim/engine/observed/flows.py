@@ -1,7 +1,5 @@
 """The call graph of a run, with call counts."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import numpy as np

@@ -1,7 +1,5 @@
 """How the traced requests of each endpoint spent their time at the server, apart from queueing."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterable

@@ -4,8 +4,6 @@
 adds what runs showed.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ This is the only definition of recovery. The table of incidents, the measures, t
 docs/reference/recovery.md describes it for users.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """The incidents of a run: its faults, rollouts and load spikes. Those that overlap are one."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple

@@ -3,8 +3,6 @@
 The kernel counts the requests of an instance only in total. This sample says whose they were.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """An entry in a run's log of control-plane events (the journal), with accessors that parse its `detail` text."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 TRUTH = "truth"

@@ -1,7 +1,5 @@
 """The jobs that consumers lose when they are stopped on purpose, such as by an autoscaler or a rollout."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable
 from typing import NamedTuple

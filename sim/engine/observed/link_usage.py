@@ -1,7 +1,5 @@
 """Who has sent how many bytes over each link and interface, as the event log of a run holds it."""
 
-from __future__ import annotations
-
 import json
 from typing import Literal, NamedTuple
 

@@ -1,7 +1,5 @@
 """The contention for database locks and mutexes, as the event log of a run holds it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -5,8 +5,6 @@ instance also has the attempts as its callers saw them end: `caller_ended`, `cal
 `request` and `call` count the `attempts` that were sent, and the `hits` of measured requests in a cache.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Literal
 

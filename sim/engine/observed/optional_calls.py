@@ -1,7 +1,5 @@
 """The answers that lack the reply of an optional call."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 

@@ -1,7 +1,5 @@
 """What became of the requests or jobs of a flow in each period, in the form from which harm is found."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 

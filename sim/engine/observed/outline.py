@@ -1,8 +1,6 @@
 """A summary (outline) of a model: the facts that are needed to interpret its results, small enough to store with
 them."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence

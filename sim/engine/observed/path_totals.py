@@ -1,7 +1,5 @@
 """Where the followed requests and jobs of a run spent their time, and where they failed."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple

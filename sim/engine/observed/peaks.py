@@ -1,7 +1,5 @@
 """The peak of a varying load."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

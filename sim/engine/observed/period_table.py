@@ -1,7 +1,5 @@
 """The sparse table in which a run keeps its flows by period. `flow_periods` reads it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Client-side limits (bulkheads, connection pools, rate limiters), and other facts about the clients' connections."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal

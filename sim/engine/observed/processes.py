@@ -1,7 +1,5 @@
 """What processes have recorded, and the warnings about them, which a run keeps in its journal."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import nan
 

@@ -1,7 +1,5 @@
 """How much of the random faults the runs of an experiment may have missed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import NamedTuple
 

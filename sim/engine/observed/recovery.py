@@ -3,8 +3,6 @@
 `impacts` defines what is normal.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

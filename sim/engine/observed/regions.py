@@ -1,7 +1,5 @@
 """The part of an outline that says where instances run, and which work stays in its region."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The resources and waits that processes have named, as a run keeps them: a gauge, a time series and a journal line."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import Literal, NamedTuple

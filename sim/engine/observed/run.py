@@ -1,7 +1,5 @@
 """The measurements of one replication."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,5 @@
 """The time series of a run, stored as arrays and converted to a table on demand."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The counts of stale reads, as the event log of a run holds them."""
 
-from __future__ import annotations
-
 import json
 from typing import NamedTuple
 

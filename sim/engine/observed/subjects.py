@@ -1,7 +1,5 @@
 """Typed keys for everything that is measured. `str` gives a key's name for users; no code reads facts from that."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar
 

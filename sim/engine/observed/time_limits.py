@@ -1,7 +1,5 @@
 """The time limits of a call policy in a model description."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Traced requests: every attempt that a sample of requests caused, built from the kernel's trace records."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -4,8 +4,6 @@ A request counts in the window in which it ended. One that never ended counts as
 sent, and as waiting from then on: a later window without any responses is then unavailable.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

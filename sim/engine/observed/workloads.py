@@ -1,7 +1,5 @@
 """The results of the checks of workloads, which a run keeps in its journal."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import NamedTuple

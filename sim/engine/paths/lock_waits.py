@@ -1,8 +1,6 @@
 """Divide the time to acquire a distributed lock: while another request holds it, that is a wait for the lock, and
 otherwise a wait for its store. So a store that cannot be reached does not look like contention."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Name the waits and failures that arise in Python, for the requests whose critical path is followed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 

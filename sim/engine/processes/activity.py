@@ -1,7 +1,5 @@
 """The request or the background work to which a task of a process belongs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.engine.effects.code_calls import CallNumbers

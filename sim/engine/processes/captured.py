@@ -4,8 +4,6 @@ Examples are `from time import time`, `def __init__(self, timer=time.monotonic)`
 which becomes a closure, `partial(datetime.now, UTC)` and `rng = random.Random()`.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Mapping

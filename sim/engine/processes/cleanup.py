@@ -1,7 +1,5 @@
 """Run finalizers at repeatable points: collect garbage by the count of turns, and end the coroutines of a dead loop."""
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import gc

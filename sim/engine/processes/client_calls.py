@@ -4,8 +4,6 @@ A reply is often not the result: a client unpacks it, or raises an error for it.
 skipped.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Hashable, Mapping, Sequence
 from functools import wraps

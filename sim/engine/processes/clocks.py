@@ -1,7 +1,5 @@
 """The clocks that a process reads: those of its node, plus the fault `clock_drift`."""
 
-from __future__ import annotations
-
 from math import inf, nextafter
 
 from sim.engine.control.node_clocks import NodeClock

@@ -1,7 +1,5 @@
 """What processes, clients and servers report to an event log. `sim.engine.inspection.store_commands` implements it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Coroutine, Hashable, Iterable, Mapping, Sequence
 from typing import Any, Protocol
 

@@ -12,8 +12,6 @@ tells it the rest, by calls that do nothing in an ordinary run:
 - what a server sends without a request: `StoreCommands.log_push`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Lead the TCP connections of a process to the stores that speak their real protocol. No socket is ever opened."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Mapping
 from typing import Protocol, runtime_checkable

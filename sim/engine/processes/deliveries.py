@@ -1,7 +1,5 @@
 """A queue's message, as the process that consumes it sees it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field

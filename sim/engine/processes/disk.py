@@ -1,7 +1,5 @@
 """The storage of a process, which loses unsynced writes in a crash."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, MutableMapping
 from math import ceil
 from typing import Any, Self

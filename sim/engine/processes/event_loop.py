@@ -1,7 +1,5 @@
 """asyncio in simulated time: an event loop for each life of an instance, and the scheduler that gives them turns."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import sys

@@ -1,7 +1,5 @@
 """Look up or draw the fields of a request. They depend only on its traffic class and its number."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Callable, Mapping
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """One instance that runs a `sim.Process`: its lives, the requests that it serves, and its operations."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from contextvars import Context

@@ -4,8 +4,6 @@ A request to a process is caught where it arrives, and its reply where it leaves
 apply. A command to a store and its reply are both caught at the caller.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import NamedTuple

@@ -4,8 +4,6 @@ While a simulation advances, some functions of the standard library are replaced
 original unless it is called from a process's event loop, so other code and other threads notice nothing.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import sys

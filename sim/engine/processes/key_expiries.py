@@ -1,7 +1,5 @@
 """Find the expiries of cache keys for which code may be waiting, so that a search outlasts only those."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import inf, isclose
 

@@ -1,7 +1,5 @@
 """Find the key of a call that Python makes, and the shard that has it."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping, Sequence
 from functools import cached_property, lru_cache
 from inspect import Parameter, signature

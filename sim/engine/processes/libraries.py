@@ -3,8 +3,6 @@
 A store's folder registers its own client library.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from concurrent.futures import Future

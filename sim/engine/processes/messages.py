@@ -1,7 +1,5 @@
 """The data of calls between processes, and how such calls fail."""
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Callable, Mapping, Sequence
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Detect changes that code makes in place to the values of a disk, without comparing all values at each sync."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from collections import Counter

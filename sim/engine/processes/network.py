@@ -1,7 +1,5 @@
 """Carry the messages of processes through the kernel: find their routes, and keep their data while they travel."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import replace

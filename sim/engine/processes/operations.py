@@ -1,7 +1,5 @@
 """What the code of a process can use."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import AbstractContextManager

@@ -1,7 +1,5 @@
 """Replace library functions by ones that behave like the originals, unless a simulated program calls them."""
 
-from __future__ import annotations
-
 import ctypes
 import gc
 from collections.abc import Callable, Iterable, Iterator

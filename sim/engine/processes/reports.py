@@ -1,7 +1,5 @@
 """Write the measurements of processes to the journal, and warn about costs and data that the scenario leaves out."""
 
-from __future__ import annotations
-
 import json
 import math
 from array import array

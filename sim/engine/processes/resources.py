@@ -1,7 +1,5 @@
 """The limited resources and the waits that the code of a process names."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator, Iterator

@@ -1,7 +1,5 @@
 """The processes of one run, and the kernel's signals to them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import cached_property, partial

@@ -3,8 +3,6 @@
 Other sources, such as `secrets`, `uuid4`, `logging` and `numpy.random.default_rng`, are built on those listed here.
 """
 
-from __future__ import annotations
-
 import asyncio
 import datetime
 import os

@@ -4,8 +4,6 @@ Stores report only their writes, so they need no bookkeeping for deletions, expi
 when the writes since the last measurement could have filled the remaining room.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable, Mapping
 from sys import getsizeof

@@ -4,10 +4,9 @@ Applications often treat any exception of a store as an outage, and go on. The r
 what the real store does. What the real store refuses too is a `CallError` instead, which the process may handle.
 """
 
-from __future__ import annotations
-
 import asyncio
 import sys
+from annotationlib import Format, get_annotations
 from collections.abc import Callable
 from contextvars import ContextVar
 from functools import wraps
@@ -79,7 +78,7 @@ class StrictCommands:
 
         def __getattr__(self, name):
             kind = type(self)
-            if any(name in getattr(base, "__annotations__", ()) for base in kind.__mro__):
+            if any(name in get_annotations(base, format=Format.STRING) for base in kind.__mro__):
                 raise AttributeError(f"this {kind.__name__} has no {name} yet")
             known = listed([one for one in dir(self) if not one.startswith("_")], "or")
             refuse_attribute(name, f"the {kind.__name__} command {name} is not supported; must be {known}")

@@ -1,7 +1,5 @@
 """Integrate the use of the resources and waits of processes over time, as the kernel does for its own."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

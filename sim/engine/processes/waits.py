@@ -1,7 +1,5 @@
 """Name what the request of the running coroutine waits for, in its breakdown."""
 
-from __future__ import annotations
-
 from contextlib import AbstractContextManager
 
 from sim.engine.paths.named_waits import NOT_FOLLOWED

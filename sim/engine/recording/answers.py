@@ -1,7 +1,5 @@
 """Count the answers of the handlers that have optional steps, and log the counts when the run ends."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

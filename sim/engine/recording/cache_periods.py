@@ -1,7 +1,5 @@
 """Count the lookups and hits of each cache by period, to find those that are still filling. This changes no result."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from math import inf

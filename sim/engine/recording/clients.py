@@ -1,7 +1,5 @@
 """Set up the kernel's tenants and long-lived connections, and log their availability when the run ends."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from inspect import signature

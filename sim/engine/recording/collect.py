@@ -1,7 +1,5 @@
 """Convert the kernel's counters into the measurements of a run."""
 
-from __future__ import annotations
-
 from operator import itemgetter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Record the requests of each instance and queue, and the use of pools and limits, in each time window."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 The servers note that time in their own state, which is read once when the run ends. A server that crashes forgets it.
 """
 
-from __future__ import annotations
-
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
 from sim.engine.observed.journal import MEMORY_FULL

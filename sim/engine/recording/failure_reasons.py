@@ -4,8 +4,6 @@ The kernel records only the outcome of an attempt. But each compiled step, limit
 which it can fail, and most calls have one candidate for an outcome. Where several remain, all of them are named.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -3,8 +3,6 @@
 Filters note these times in their own state, which is read once when the run ends. A client that restarts forgets them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Read what the kernel has counted for each flow, and find the items that still wait at the end of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

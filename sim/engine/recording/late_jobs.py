@@ -4,8 +4,6 @@ The kernel stops tracking a request once it has timed out and its jobs so far ar
 running, and hand on further jobs. The drain waits for these too, so that the flows count them.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.names import BacklogName

@@ -3,8 +3,6 @@
 The limits are only read, so sampling does not affect the results.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What calls, stores and daemons have sent over each link and interface, and what still waits there."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Read the metrics of a running simulation between any two times. Reading changes nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from math import nan

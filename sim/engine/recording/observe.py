@@ -1,7 +1,5 @@
 """Observe a run: counts per time window, and running totals at both ends of the measured interval."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache

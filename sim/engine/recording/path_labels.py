@@ -1,7 +1,5 @@
 """Turn the kernel's labels into places, activities and reasons."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import TYPE_CHECKING, NamedTuple
 

@@ -1,7 +1,5 @@
 """Set up the kernel's record of critical paths, and read its totals when the run has ended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING

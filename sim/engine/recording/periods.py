@@ -1,7 +1,5 @@
 """Set up the kernel's measurements of flows by period, and collect them when a run has ended."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial

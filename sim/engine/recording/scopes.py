@@ -1,8 +1,6 @@
 """Map the kernel's counter rows to the measured objects (scopes): traffic classes, calls, endpoints, services,
 instances and nodes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property

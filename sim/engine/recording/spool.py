@@ -1,7 +1,5 @@
 """Writes recorded requests from the kernel's buffer to a Parquet file, one row group at a time."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Count a store's stale reads by traffic class, and log the counts when the run ends."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

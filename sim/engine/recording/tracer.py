@@ -1,7 +1,5 @@
 """Collect the kernel's trace records for a sample of requests."""
 
-from __future__ import annotations
-
 import mmap
 
 import numpy as np

@@ -5,8 +5,6 @@ had accepted it. A worker pool deadlocks if all its workers wait for another wor
 (github.com/r2dbc/r2dbc-pool, issue 213, shows this for connections).
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Decide from a model whether its steady periods are sampled."""
 
-from __future__ import annotations
-
 from sim.core.traffic import Closed, Diurnal
 from sim.core.traffic.simple import Renewal, SteadyArrivals
 from sim.core.traffic.varying import PiecewiseLinearRate

@@ -1,7 +1,5 @@
 """The arrival rates over a scenario's time, and their transfer to a simulation whose clock runs slower."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import KERNEL

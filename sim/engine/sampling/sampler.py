@@ -1,7 +1,5 @@
 """Drive a run whose steady periods are sampled, and translate its records to the scenario's time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import replace

@@ -4,8 +4,6 @@ A sample represents a period only if the system forgets its state within the sam
 backlog, high utilization, a filling cache, an autoscaler that is about to act) lowers the weight.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from dataclasses import dataclass
 

@@ -4,8 +4,6 @@ The kernel's counters stay unweighted while it runs, because autoscalers and bal
 here, and written into the kernel's tables only while measurements are taken.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 

@@ -1,7 +1,5 @@
 """Write the bandwidths of links and network interfaces into the kernel's tables."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from math import inf
 from typing import Any

@@ -1,7 +1,5 @@
 """What the tables of filters are filled from: the order of a call's filters, and the shares of the zones."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 

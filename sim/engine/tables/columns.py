@@ -1,7 +1,5 @@
 """Fast access from Python to single values in the kernel's tables."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Access the kernel's connection tables: read the peak numbers of open connections, and add DNS resolvers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

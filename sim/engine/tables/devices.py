@@ -4,8 +4,6 @@ A device is an instance without a service, so the same processor code serves it.
 disk's speed. A neighbour is on the node whose cores it takes, and always has more bursts than cores.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from math import inf
 from typing import Any

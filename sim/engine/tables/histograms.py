@@ -1,7 +1,5 @@
 """Allocate the latency histograms, and read them after a run."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.address_space.limits import is_limited

@@ -1,7 +1,5 @@
 """The kernel's tables for one replication, with the names of their rows."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The network in the kernel's tables: links, routes and transports."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any

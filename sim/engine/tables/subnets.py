@@ -1,7 +1,5 @@
 """Put the hosts of a model on their subnets, for `sim.kernel.transport.neighbours`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 import numpy as np

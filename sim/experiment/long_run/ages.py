@@ -1,7 +1,5 @@
 """Choose when the outage of an excerpt begins, so that it meets timers and cache entries at any age."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The long-run values of the measures that claims ask about, beyond those of the error budgets."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from copy import copy

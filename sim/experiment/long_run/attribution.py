@@ -4,8 +4,6 @@ Harm during several faults belongs to each of them as far as it does that harm a
 Only the rest is due to their overlap.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 

@@ -1,7 +1,5 @@
 """The result of the long-run method: an error budget for each traffic class and flow of one variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field

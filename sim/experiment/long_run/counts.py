@@ -1,7 +1,5 @@
 """The items of each subject in the periods of a simulated excerpt."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 

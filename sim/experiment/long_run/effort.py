@@ -1,7 +1,5 @@
 """How much work a study may take, and how narrow its intervals should become."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

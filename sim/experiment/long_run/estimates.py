@@ -1,7 +1,5 @@
 """The long-run estimates of an experiment's variants. Each is computed when it is first needed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -4,8 +4,6 @@ Beside the errors of the strata, it has the spread between the batches of the ti
 simulated, the timers that no excerpt outlasts, and the doubts of samples that did not settle or recover.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Build the models that simulate parts of the timeline with requests."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace

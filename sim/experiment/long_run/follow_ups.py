@@ -1,7 +1,5 @@
 """Follow up the excerpts in which the system does not settle or recover in time."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import numpy as np

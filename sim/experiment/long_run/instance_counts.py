@@ -1,7 +1,5 @@
 """The number of running instances of each service along a timeline of faults."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The latency histograms of the subjects that claims ask about, by group of periods."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ A daily curve, a cron schedule, a repeated trace and a table that covers the run
 repeats what the measured part of the run has.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

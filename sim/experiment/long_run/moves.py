@@ -4,8 +4,6 @@ The estimate assumes the scenario's placement, which a deployment restores. A se
 before each excerpt, and its result widens the interval.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Decide whether the runs of an experiment see enough of a model's faults, and of their overlaps."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

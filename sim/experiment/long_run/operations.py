@@ -1,7 +1,5 @@
 """Measure how long rare jobs, rollouts and node drains take, so that they can be put on the timeline."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace

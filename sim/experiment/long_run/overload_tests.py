@@ -4,8 +4,6 @@ Only some outages end that way, and then it goes on after the load has fallen. A
 one excerpt holds the faults at the peak load for much longer, which is the likeliest way to see it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

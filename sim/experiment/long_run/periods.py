@@ -4,8 +4,6 @@ Each segment costs what the sample of its stratum cost that is nearest in severi
 than one at night, and an outcome that only some outages have is not spread over all of them.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from statistics import NormalDist

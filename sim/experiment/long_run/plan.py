@@ -3,8 +3,6 @@
 Costs are in units of work (`run_work`), so that the result is the same on every machine.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Scheduled faults and rollouts in the long run: how often they occur, and for how long."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

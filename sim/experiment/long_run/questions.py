@@ -1,7 +1,5 @@
 """What claims ask of the long run. Most of them limit a share of bad items, each with its own meaning of bad."""
 
-from __future__ import annotations
-
 import math
 from typing import Literal, NamedTuple
 

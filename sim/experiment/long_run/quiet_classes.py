@@ -4,8 +4,6 @@ Its gaps are shortened, but stay far longer than every timer that they outlast i
 a window counts only for that class.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """How long a model may take to start, and to react to a change, judged by its settings."""
 
-from __future__ import annotations
-
 import math
 
 from sim.engine.observed.outline import build_outline

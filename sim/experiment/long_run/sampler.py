@@ -1,7 +1,5 @@
 """Simulate excerpts of the timeline, and add what they measure to the strata."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

@@ -5,8 +5,6 @@ The requests of a segment count in up to three parts. `CHANGE` has those just af
 where it was sent.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, fields, replace
 from functools import cache

@@ -1,7 +1,5 @@
 """Group the segments of a timeline into strata, and choose those to simulate."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 

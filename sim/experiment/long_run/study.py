@@ -1,7 +1,5 @@
 """Simulate the stratum that narrows the interval most, until it is narrow enough or the work is spent."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 

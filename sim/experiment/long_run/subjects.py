@@ -1,7 +1,5 @@
 """The traffic classes and flows whose availability is estimated, and their counts in a run."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from functools import cache

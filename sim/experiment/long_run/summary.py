@@ -1,7 +1,5 @@
 """Run the long-run method for a model, and turn its study into error budgets."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Each part of a stratum has a ratio estimator. Its error is the larger of the spr
 counting error of the items.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The occurrences of faults and of rare jobs over a long time. No request is simulated."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict

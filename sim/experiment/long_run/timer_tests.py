@@ -5,8 +5,6 @@ timers have expired, with few requests in between if that is costly. Only a chan
 other excerpts. Until a stratum is tested, the items that the timers could affect may be good or bad.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import compress, pairwise

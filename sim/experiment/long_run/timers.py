@@ -1,7 +1,5 @@
 """The timers of a model: every duration in its resolved form, whatever part it belongs to."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import fields, is_dataclass

@@ -3,8 +3,6 @@
 docs/reference/availability.md defines each number and names its source.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,8 +4,6 @@ Three criteria are tested in order, and the first that splits into two groups is
 collapsed, overall availability, and mean latency. `sim.core.statistics.bimodal` defines a split.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

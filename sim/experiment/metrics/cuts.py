@@ -7,8 +7,6 @@ that the routes need to converge is left out.
 The faults are read from the resolved model as plain data, so results from a folder have their cuts too.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import pairwise

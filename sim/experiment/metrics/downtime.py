@@ -6,8 +6,6 @@ percent, a downtime period one or more consecutive minutes of it); here, the win
 requests is neither up nor down, and does not end an episode.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 

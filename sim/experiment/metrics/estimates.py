@@ -1,8 +1,6 @@
 """Estimates of metrics, such as latency, availability and utilization, with confidence intervals from the replications
 of one variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import ItemsView, Iterator, KeysView, Sequence, ValuesView
 from dataclasses import replace

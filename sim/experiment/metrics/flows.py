@@ -1,7 +1,5 @@
 """The table of flows: each endpoint that a traffic class calls, and each kind of background work."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass

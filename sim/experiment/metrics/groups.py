@@ -1,7 +1,5 @@
 """Groups of requests that a total can hide: traffic classes, and the endpoints of a class that has several."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass

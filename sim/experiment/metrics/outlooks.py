@@ -1,7 +1,5 @@
 """Run the static analysis of a variant only if the summary can show its result, since it is slow to load and run."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 from sim.core.station_kinds import INSTANCE_CAPACITIES

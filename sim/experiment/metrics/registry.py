@@ -1,7 +1,5 @@
 """The measures of service discovery and coordination for each variant, and the tables of their events."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any

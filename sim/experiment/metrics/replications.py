@@ -1,8 +1,6 @@
 """The runs of an experiment, and the metrics estimated from them. Reports and comparisons build on `Replications`;
 users get its subclass `Results`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The event log of a window of a run."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field

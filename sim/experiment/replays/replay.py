@@ -1,7 +1,5 @@
 """Simulate a finished run again, and refuse if that would give another run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from itertools import zip_longest

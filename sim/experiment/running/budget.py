@@ -1,7 +1,5 @@
 """The budget that every command takes: a number of runs, a wall time, or a multiple of the command's default."""
 
-from __future__ import annotations
-
 import math
 import re
 import time

@@ -1,7 +1,5 @@
 """The progress bar in notebooks. All simulations of a cell share one, since a search runs hundreds of batches."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Use a Dask cluster as an executor, and turn its failures into readable errors."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from concurrent.futures import CancelledError, Executor

@@ -1,7 +1,5 @@
 """Validate a run plan and execute the replications of its models, with a pilot pass for automatic warm-up."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, replace

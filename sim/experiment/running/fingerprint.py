@@ -4,8 +4,6 @@ Two runs with the same key have the same results. The key excludes the names of 
 the number of replications.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

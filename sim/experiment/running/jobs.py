@@ -1,7 +1,5 @@
 """Execute replications: read them from the run store if they were computed before, and simulate them otherwise."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """The provenance of results: everything needed to reproduce them."""
 
-from __future__ import annotations
-
 import platform
 import sys
 from collections.abc import Mapping

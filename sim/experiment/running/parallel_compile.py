@@ -4,8 +4,6 @@ A helper process finds the units that the models need (transport, brokers, polic
 without running any compiled code. Helpers only fill the cache; whatever they miss is compiled when it is needed.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import subprocess

@@ -5,8 +5,6 @@ the compiled kernel works, since it releases the GIL. Jobs that run much Python 
 calls, load this process's plugins, and do not import its main script.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 from collections.abc import Callable, Iterator, Sequence

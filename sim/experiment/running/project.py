@@ -4,8 +4,6 @@ A worker gets the plugins and their modules, and loads them anew for each progra
 reports the files that the code has read there, and the result is refused unless they are the same here.
 """
 
-from __future__ import annotations
-
 import importlib
 import os
 import pickle

@@ -4,8 +4,6 @@ Each file holds a checksum followed by one serialized run, and no code. Files ar
 recently used are evicted when the store is full. The environment variable DSIM_STORE names another folder, or `off`.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import tempfile

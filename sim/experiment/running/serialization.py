@@ -3,8 +3,6 @@
 The format is a length prefix, the run as JSON, and then the bytes of its arrays in order.
 """
 
-from __future__ import annotations
-
 import json
 import math
 from dataclasses import fields

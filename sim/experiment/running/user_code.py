@@ -1,7 +1,5 @@
 """Find the code of a program or notebook that models use, and send it to other processes."""
 
-from __future__ import annotations
-
 import json
 import os
 import pickle

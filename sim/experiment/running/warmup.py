@@ -7,8 +7,6 @@ truncation point applies to all variants, so that they stay comparable. If it li
 steady state was shown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The work of a run, in kernel events. Unlike its wall time, it is the same on every machine."""
 
-from __future__ import annotations
-
 from sim.engine.observed.run import Run
 
 CONTROL_EVENT = 80

@@ -1,7 +1,5 @@
 """The use of a server's accept queue in each time window of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -4,8 +4,6 @@ The kernel counts the starts and ends of every call for each pair of caller and 
 probes, retries and rare requests, which a sample of traces misses.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

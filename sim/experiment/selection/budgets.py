@@ -1,7 +1,5 @@
 """The error budget of a traffic class or a flow: that of the long run, or of the runs if they see enough faults."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ An instance that is down or cut off gets no requests, so its own counters show n
 timeouts and their refused or reset connections.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.engine.observed.more_windows import recorded, recorded_total

@@ -1,7 +1,5 @@
 """The table of `Selection.downtime_by_cause`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """The measures of calls, services, instances, queues and resources in each time window of a run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The use of the consumers of a queue or a topic in each time window of a run."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 

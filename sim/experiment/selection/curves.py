@@ -4,8 +4,6 @@ They are those of `select(source=…).table(every=…)`. Only the time that has 
 the warm-up, and the runs without periods.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

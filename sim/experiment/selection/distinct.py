@@ -1,7 +1,5 @@
 """List the resources of a variant that were used, each of them once."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

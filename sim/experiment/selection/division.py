@@ -1,7 +1,5 @@
 """The form in which the measured use of a resource is divided among endpoints and flows, for one run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 

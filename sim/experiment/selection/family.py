@@ -1,7 +1,5 @@
 """`Family`: the resources of one kind at all instances of a service, and their measures in one run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The instances that an autoscaler wanted, and the connections that instances had open, in each time window."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The measurements of a traffic class or a flow in some periods, in the form that measures and scorecards read."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The estimates of nodes, disks and links in the JSON of a variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Who holds a resource and who waits for it: the totals of `select`, divided among flows and endpoints."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence

@@ -3,8 +3,6 @@
 Each array has one entry per window, including those of the warm-up. Utilizations are in `machines`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """When the instances of a run were running."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

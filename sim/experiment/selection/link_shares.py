@@ -4,8 +4,6 @@ Runs count the bytes and messages of each user only for the whole measured time.
 windows as its calls are, and all others evenly between their first and their last use.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The names of locks, and the use of those that a run has logged as the most contended."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

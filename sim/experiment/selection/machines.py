@@ -1,7 +1,5 @@
 """Find the resources of `select` by the kinds and names that the released tables of gauges give them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 

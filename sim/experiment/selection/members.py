@@ -1,7 +1,5 @@
 """Merge the instances or nodes of a resource that are alike, and separate those that differ."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 

@@ -1,7 +1,5 @@
 """Find the subjects that a user's names mean. A name may be typed in ASCII, and `*` stands for any text."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Sequence
 from fnmatch import fnmatchcase

@@ -3,8 +3,6 @@
 It is built from the model's plain data, which saved results have too.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Divide simulated runs into the periods over which an availability objective is judged."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -3,8 +3,6 @@
 docs/reference/resources.md says how each kind is divided.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 The periods of a run are given by their edges, and a set of them is a boolean mask.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from numbers import Real

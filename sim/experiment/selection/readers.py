@@ -1,7 +1,5 @@
 """Read the measures of one subject in one variant, for any set of periods in each run."""
 
-from __future__ import annotations
-
 import math
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ The kernel counts calls by caller and by instance, but not by both. The messages
 Regional users stay in theirs as far as it served that many requests, and all other calls share what remains.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

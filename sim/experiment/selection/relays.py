@@ -1,7 +1,5 @@
 """The work of the relays of outboxes. A relay handles one row at a time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import NamedTuple
 

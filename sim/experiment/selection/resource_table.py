@@ -1,7 +1,5 @@
 """The table of `Results.resources`: for each resource, which flows held it and which waited for it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import TYPE_CHECKING

@@ -3,8 +3,6 @@
 A function that takes some instances or nodes returns measures with a row for each.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

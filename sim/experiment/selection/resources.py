@@ -1,7 +1,5 @@
 """List the limited resources of a variant. Their names follow from the model, never from which member was busiest."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The long run of only the selected flows and users, for a comparison of restricted runs."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A hot key sends one flow to one instance, so the service's division says little 
 of attempts gives the share of each flow that went there, and the measured totals bound what the sample leaves open.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

@@ -6,8 +6,6 @@ Nothing else enters the decision: no other member, run, fault or selected period
 in the windows in which it drops a handshake.
 """
 
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

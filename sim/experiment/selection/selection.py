@@ -1,7 +1,5 @@
 """`Selection`: some variants, subjects and periods of finished runs, as a table, a plot or a comparison."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """One measure in all runs of a variant, and its value in a phase."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

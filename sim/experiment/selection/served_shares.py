@@ -3,8 +3,6 @@
 docs/reference/resources.md says how each kind is divided.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple

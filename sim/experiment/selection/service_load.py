@@ -1,7 +1,5 @@
 """Divide the requests that a service is serving or queueing among its endpoints and their callers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cached_property
 

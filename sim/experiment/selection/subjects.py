@@ -1,7 +1,5 @@
 """Find the runs and the subjects that the criteria of a selection mean."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

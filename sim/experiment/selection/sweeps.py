@@ -1,7 +1,5 @@
 """`SweepSelection`: the same selection at every point of a sweep."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from operator import getitem

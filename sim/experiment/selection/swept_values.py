@@ -1,7 +1,5 @@
 """The values of a swept key, which are text such as `500ms`, as numbers for tables and plots."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace

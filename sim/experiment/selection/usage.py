@@ -1,7 +1,5 @@
 """The use of some members of a family of resources, as a row of a table."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The figures of resources in a period, for the views of `select`: its measures, merged as it merges them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The resources that one variant used, and which of them is the busiest. Every view chooses its rows from these."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from functools import cached_property

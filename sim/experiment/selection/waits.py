@@ -4,8 +4,6 @@ Little's law holds for a period only if its queue belongs to its own arrivals. W
 arrivals would be charged with the waits of all earlier ones. So each wait counts in the window in which it began.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

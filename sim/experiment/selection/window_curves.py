@@ -3,8 +3,6 @@
 A time window counts what ended in it, and has its percentiles but no histogram.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 

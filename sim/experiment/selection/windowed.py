@@ -1,7 +1,5 @@
 """The form in which a component's measure is kept, so that any windows and runs can be merged."""
 
-from __future__ import annotations
-
 from typing import Literal, NamedTuple
 
 import numpy as np

@@ -3,8 +3,6 @@
 The columns are made from buffers, because `pyarrow.array` imports pandas.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 

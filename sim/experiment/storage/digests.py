@@ -1,7 +1,5 @@
 """Detect damaged files in a results folder. Parquet has no checksums by default, so a flipped bit changes a number."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from pathlib import Path

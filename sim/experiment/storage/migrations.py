@@ -4,8 +4,6 @@ A step never changes once its format has been released. It works only on plain d
 came from keep changing.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -1,7 +1,5 @@
 """`periods.zip`: the measurements by period that selections read. docs/reference/saved-results.md has the layout."""
 
-from __future__ import annotations
-
 import json
 import math
 import zlib

@@ -4,8 +4,6 @@ A scenario of one file is stored as text. One with includes or data files is cop
 Anybody may have written a folder, so the scenario that is built from it can read only those copies.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The scenario of loaded results. It is built on first use."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from hashlib import sha256

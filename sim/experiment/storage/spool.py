@@ -1,7 +1,5 @@
 """Keep compressed data in memory up to a limit, and the rest in a temporary file."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 import zlib

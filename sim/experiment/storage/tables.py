@@ -1,7 +1,5 @@
 """Helpers for tidy tables, which have one row per variant, replication and measured object."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import fields
 from pathlib import Path

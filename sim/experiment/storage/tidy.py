@@ -4,8 +4,6 @@
 the control plane's journal. Counts stay exact up to 2^53 in the float64 column of `metrics`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
 from typing import TYPE_CHECKING, Any

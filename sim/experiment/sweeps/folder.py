@@ -1,7 +1,5 @@
 """Sweeps on disk: `sweep.json`, and a results folder for each valid point, from which its figures are recomputed."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict, dataclass
 from pathlib import Path

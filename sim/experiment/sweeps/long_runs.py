@@ -1,7 +1,5 @@
 """Whether a sweep asks about the long run, and the columns that it then gets if its runs see too few faults."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Mapping
 from copy import copy

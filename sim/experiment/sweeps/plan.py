@@ -1,7 +1,5 @@
 """Read the argument `over` of a sweep: ranges, whose grid is run, or a list or a DataFrame of points."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice, product
 from math import isnan

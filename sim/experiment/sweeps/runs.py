@@ -1,7 +1,5 @@
 """The runs of a sweep's points, kept compressed for selections and for saving."""
 
-from __future__ import annotations
-
 import pickle
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A point that is invalid, or whose runs stop at a limit, is marked and does not a
 are kept compressed. They are also in the run store, so an interrupted sweep resumes where it stopped.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace

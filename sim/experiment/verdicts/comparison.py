@@ -3,8 +3,6 @@
 docs/reference/statistics.md explains the methods.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

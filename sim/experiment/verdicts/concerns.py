@@ -1,7 +1,5 @@
 """The one list of what counts as harm in a run. Outcomes, causes and searches read it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache, partial

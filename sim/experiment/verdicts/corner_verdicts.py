@@ -1,7 +1,5 @@
 """Whether a comparison's verdicts also hold with all uncertain parameters at their pessimistic or optimistic values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

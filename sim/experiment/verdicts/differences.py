@@ -1,7 +1,5 @@
 """One cell of a comparison, as `Comparison.of` and `Comparison.differences` give it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, field, fields, replace
 from typing import Literal

@@ -5,8 +5,6 @@ about a share: p99 is below 400 ms if significantly fewer than 1 % of the reques
 docs/reference/statistics.md gives the error rates.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

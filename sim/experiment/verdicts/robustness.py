@@ -1,8 +1,6 @@
 """Check whether a comparison's verdict also holds with all uncertain parameters pessimistic, and with all
 optimistic."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 

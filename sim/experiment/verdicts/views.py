@@ -1,7 +1,5 @@
 """The lists of a comparison, derived from its cells: `differences`, `endpoints` and `changes`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Calibrate a scenario against the stages of load tests."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace

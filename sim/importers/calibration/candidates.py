@@ -1,7 +1,5 @@
 """Choose the parameters of a scenario that calibration varies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Analyse and simulate a scenario with candidate parameter values during calibration, within a budget of work."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace

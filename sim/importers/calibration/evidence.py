@@ -4,8 +4,6 @@ A stage is a single run on a machine whose speed drifts by about 10 %. That drif
 as much, but latency by 1 / (1 - utilization) times as much, so latency has less weight near saturation.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field

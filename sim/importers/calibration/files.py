@@ -1,7 +1,5 @@
 """Calibrate from files: a scenario and the results of load tests, or the results alone."""
 
-from __future__ import annotations
-
 import math
 import os
 from collections.abc import Callable, Iterable, Sequence

@@ -5,8 +5,6 @@ would overstate the range if each kept its own plausible ends. So the range of t
 ends are then placed such that the two corners have those capacities.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The values that calibration may vary. Each is an ordered list of candidates, from pessimistic to optimistic."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Simulate a model under the load of one load-test stage, open-loop or closed-loop like the load generator."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The result of a calibration."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ The cost is the sum of the squared residuals and the squared deviations from the
 explain the stages, those closest to the file win.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Build an initial scenario from a load test alone: one service represents the whole system."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Write calibrated values, narrowed unknowns, origins and the tested load into the text of a scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.units import format_rate

@@ -1,7 +1,5 @@
 """Validate a fitted scenario: simulate it at the recorded load, and report where it differs from the recording."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """List the assumptions that traces cannot verify, each with the load above which it affects the result."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Test the forecast on the recording itself: fit its quiet periods, and predict its busiest one."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Sequence
 from dataclasses import dataclass, replace
 

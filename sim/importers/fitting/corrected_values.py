@@ -1,7 +1,5 @@
 """Write the scenario keys that the user corrected into a fitted scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from contextlib import suppress

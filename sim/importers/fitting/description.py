@@ -1,7 +1,5 @@
 """Describe a system from traces or from metrics, and merge what its manifests configure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace

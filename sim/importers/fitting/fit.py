@@ -4,8 +4,6 @@ All sources take one path: readers → `join_sources` → a description of the s
 `SettingsMerger` → `ScenarioWriter` → calibration against load tests → `compare_with_recording`.
 """
 
-from __future__ import annotations
-
 import atexit
 import os
 import shutil

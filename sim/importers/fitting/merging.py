@@ -1,7 +1,5 @@
 """Merge the settings of manifests into the observed system. Where they disagree, the observation wins."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from typing import Any

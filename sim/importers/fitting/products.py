@@ -1,7 +1,5 @@
 """Give the services of a scenario the profiles of their worker programs, and the registry of their system."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Reconcile a fitted service with its profile, whose defaults apply wherever the scenario has no key."""
 
-from __future__ import annotations
-
 import math
 
 from sim.importers.known import Basis, Fact, SystemPart

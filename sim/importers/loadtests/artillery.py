@@ -1,7 +1,5 @@
 """Read the JSON report and the terminal output of Artillery. Checked against runs of 1.7.9 and 2.0.21."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from typing import Any

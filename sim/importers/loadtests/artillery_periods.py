@@ -3,8 +3,6 @@
 Its `errors` also count failed checks of responses, so a request counts as failed if it got no response below 400.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from itertools import accumulate, pairwise

@@ -1,7 +1,5 @@
 """Identify the columns of a plain CSV file by their names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 

@@ -1,7 +1,5 @@
 """Durations as load testers print them."""
 
-from __future__ import annotations
-
 import re
 
 from sim.core.errors import DsimError

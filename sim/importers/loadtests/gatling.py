@@ -4,8 +4,6 @@ Sources: `LogFileDataWriter.scala` at commits 02bca845 (text) and 8bb193bd (bina
 Groups sum up requests, and are not counted. A test is closed if its users stay for much of it.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 from array import array

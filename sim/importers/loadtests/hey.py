@@ -6,8 +6,6 @@ the time of all responses by the number kept. Each worker waits for its response
 with `-q` also for the next tick of its timer. Checked against hey 0.1.4 and the records of a test server.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -5,8 +5,6 @@ Sources: the sample attributes in "Listeners" of JMeter's user manual (XML forma
 the time to the first byte. With the number of active threads a test is closed, and otherwise it is taken as open.
 """
 
-from __future__ import annotations
-
 import re
 from array import array
 from collections.abc import Callable, Iterator, Sequence

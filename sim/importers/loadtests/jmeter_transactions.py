@@ -4,8 +4,6 @@ Source: `TransactionController.java` at commit 12732a8. A transaction has the th
 the first and ends after the last. It has no URL and no data type. Pauses are part of `elapsed` or else of `IdleTime`.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 _ROUNDING_S = 0.0015

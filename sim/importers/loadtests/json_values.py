@@ -1,7 +1,5 @@
 """Parse a sequence of concatenated JSON values, on single lines or indented."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -4,8 +4,6 @@ A sample of `http_req_duration` is stamped when the request ends. The output doe
 counts as closed if the number of active virtual users (VUs) is steady, and no iteration was dropped.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Source: the output of k6 1.2.3, in its compact and legacy summary modes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

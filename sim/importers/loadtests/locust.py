@@ -7,8 +7,6 @@ differences of the totals, and has percentiles only if it is nearly all of the t
 is used.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Sequence

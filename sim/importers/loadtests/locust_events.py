@@ -5,8 +5,6 @@ HTTP requests, which inflates the rate (locustio/locust, issues 2289 and 2955). 
 for real requests, with the protocol as the type. The files do not say which is meant, so a note reports the choice.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Read a plain CSV file with one row for each request: its time, its latency, and optionally its status."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Read a plain CSV file with one row for each stage: the rate or the number of users, against latency and errors."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Tell responses with status 429 from other failures: they show a limit, and not the capacity behind it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Recognize the results of a load test by their content, and read them as stages."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Turn the individual requests of a load test into stages."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

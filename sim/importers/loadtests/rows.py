@@ -1,7 +1,5 @@
 """Stream the rows of a load test, and account for those that are left out."""
 
-from __future__ import annotations
-
 from array import array
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence

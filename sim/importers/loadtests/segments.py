@@ -4,8 +4,6 @@ Rates are cut by optimal partitioning (Jackson et al., IEEE Signal Processing Le
 likelihood. Neighbouring periods with nearly the same load are then merged, so a ramp becomes a few steps.
 """
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import numpy as np

@@ -1,7 +1,5 @@
 """One stage of a load test: a steady load, and what was measured under it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Literal

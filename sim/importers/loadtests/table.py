@@ -1,7 +1,5 @@
 """CSV text as named columns, however a load tester or a spreadsheet saved it."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

@@ -4,8 +4,6 @@ Sources: `lib/results.go` at commit 061ff647, `lib/metrics.go` at commit 05aff31
 A result is stamped when its request is sent, and a status from 200 to 399 is a success. Times are in nanoseconds.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 Sources: the output of wrk 4.1.0 and its `src/wrk.c`; `src/wrk.c` of wrk2 at commit 0052ff8f and its README.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 from functools import partial

@@ -4,8 +4,6 @@ Source: "Access logs for your Application Load Balancer". It stamps a line when 
 when it receives the request. A processing time of -1 means that the target was not reached, or did not respond.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Parse the access log of Caddy 2. It is stamped when a request ends, and does not name the upstream."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

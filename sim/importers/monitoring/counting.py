@@ -1,7 +1,5 @@
 """Convert Prometheus counters to rates. A counter starts at 0 with its process; a decrease means a restart."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ Sources: cAdvisor (`container_cpu_usage_seconds_total`, `machine_cpu_cores`), no
 redis_exporter, the OpenTelemetry Collector's kubeletstats receiver, and Prometheus's "Default port allocations".
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

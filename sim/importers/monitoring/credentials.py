@@ -3,8 +3,6 @@
 Source of the tenant header: Grafana Mimir, "Authentication and authorization".
 """
 
-from __future__ import annotations
-
 import base64
 import os
 import re

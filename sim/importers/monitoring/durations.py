@@ -1,7 +1,5 @@
 """Find the duration of a request in a structured log line that states its unit."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

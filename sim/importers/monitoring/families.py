@@ -5,8 +5,6 @@ Python, django-prometheus, go-grpc-prometheus, ingress-nginx 1.12, Envoy 1.34 "C
 metrics", Istio 1.26 "Standard metrics", Tempo 2.8 "Service graphs", cAdvisor.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Parse HAProxy's `option httplog`. Source: its configuration manual, version 2.8, §8.2.3."""
 
-from __future__ import annotations
-
 import math
 import re
 from datetime import UTC, datetime

@@ -3,8 +3,6 @@
 The sources are listed in `lines`.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Reconstruct latency samples from histogram buckets or quantiles with an exact mean, or from rounded log times."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 

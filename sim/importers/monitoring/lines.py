@@ -4,8 +4,6 @@ Sources: nginx 1.28 `log_format combined`, ingress-nginx 1.12 "Log format", Envo
 1.26 "Default access log format", Traefik 3.7.9 (`pkg/middlewares/accesslog`).
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

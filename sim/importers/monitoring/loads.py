@@ -1,7 +1,5 @@
 """Combine the measurements of several groups of requests."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Sequence
 

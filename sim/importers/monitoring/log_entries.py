@@ -1,7 +1,5 @@
 """Build the record of one request from the fields of an access log, whether its layout is text or JSON."""
 
-from __future__ import annotations
-
 import calendar
 import math
 import re

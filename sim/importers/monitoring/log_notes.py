@@ -1,7 +1,5 @@
 """Say what was assumed in reading an access log. `proxies` names the program of each upstream."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 import numpy as np

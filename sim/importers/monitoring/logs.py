@@ -1,7 +1,5 @@
 """Read access logs: the arrival time, route, upstream and duration of each request."""
 
-from __future__ import annotations
-
 import re
 import struct
 import unicodedata

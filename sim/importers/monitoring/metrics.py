@@ -1,7 +1,5 @@
 """Extract facts from metrics: requests by service and route, the call graph, and CPU usage."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import defaultdict

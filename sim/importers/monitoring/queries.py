@@ -3,8 +3,6 @@
 Only the names of parameters are kept. A value may be a secret, so it is known by its number: `?action=2`.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

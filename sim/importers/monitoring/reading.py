@@ -1,7 +1,5 @@
 """Recognize metrics and access logs among the input files, and read them."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Identify the runtime of a service by the gauges that its metrics library exports by default."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 

@@ -3,8 +3,6 @@
 Sources: Prometheus 3, "Exposition formats" and "HTTP API"; OpenMetrics 1.0.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

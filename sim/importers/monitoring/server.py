@@ -1,7 +1,5 @@
 """Query the Prometheus server that the user names, without proxies or redirects. Source: Prometheus 3, "HTTP API"."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import re

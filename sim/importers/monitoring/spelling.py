@@ -1,7 +1,5 @@
 """Detect near-duplicate names. A misspelt label, or one spelt in two ways, would silently create another service."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

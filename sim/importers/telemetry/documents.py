@@ -4,8 +4,6 @@ A file may hold one document or many, with or without line breaks, and may be co
 to parse at once is yielded in pieces of the same shape: `{"data": [a, b]}` as `{"data": [a]}` and `{"data": [b]}`.
 """
 
-from __future__ import annotations
-
 import codecs
 import gzip
 import io

@@ -4,8 +4,6 @@ A server span begins when a worker takes the request. Databases and caches appea
 broker only in those of producers and consumers. Each traffic source becomes a service with the root spans.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

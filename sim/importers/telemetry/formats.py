@@ -3,8 +3,6 @@
 Sources: the model of Jaeger's UI (`/api/traces`); Zipkin's API v2; OpenTelemetry's mappings of spans to these two.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

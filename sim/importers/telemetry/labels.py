@@ -4,8 +4,6 @@ Source: OpenTelemetry's semantic conventions 1.39 for HTTP, RPC, databases, mess
 had before 1.21, and OpenTracing's.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from functools import lru_cache

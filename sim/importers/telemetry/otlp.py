@@ -3,8 +3,6 @@
 Only the fields declared here are decoded, which is five times as fast as decoding everything.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from array import array

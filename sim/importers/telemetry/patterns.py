@@ -1,7 +1,5 @@
 """Normalize routes that are regular expressions, and SQL statements. No literal value of a request survives here."""
 
-from __future__ import annotations
-
 import re
 import zlib
 

@@ -4,8 +4,6 @@ Sources: OpenTelemetry's semantic conventions 1.38 for resources (process, conta
 jaeger-client-go 2.30 (`JaegerClientVersion`, as in `Go-2.30.0`).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ A file is one `TracesData` message, which has the same encoding as `ExportTraceS
 the Collector's file exporter writes it with `format: proto`: each follows its length in four big-endian bytes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path

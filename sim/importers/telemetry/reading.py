@@ -1,7 +1,5 @@
 """Read trace files into one table of spans."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from types import GeneratorType

@@ -1,7 +1,5 @@
 """Keep the credentials in URLs, and the tokens in their paths, out of names and messages."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """A columnar table of spans, each with the row of its parent."""
 
-from __future__ import annotations
-
 from array import array
 from dataclasses import dataclass, field
 from typing import Any

@@ -4,8 +4,6 @@ Sources: "AWS X-Ray segment documents" in the developer guide, and the examples 
 span, and a subsegment in the namespace `aws` or `remote` is a client span. An inferred segment repeats a subsegment.
 """
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -1,7 +1,5 @@
 """Forecast the figures of a load, each with its range across the scenario's unknowns."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Read load tests, traces, logs and metrics as loads with their measured figures."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path

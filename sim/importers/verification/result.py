@@ -1,7 +1,5 @@
 """The result of `sim.verify`, with its sentences and its table."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass

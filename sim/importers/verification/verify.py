@@ -1,7 +1,5 @@
 """Hold a scenario's forecast against later measurements, and name the values that would explain a miss."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -7,8 +7,6 @@ At the end of its lifetime, a connection is replaced: it carries the client's me
 one has ended. It gives up its slots at once, so that a server at its limit has room for the replacement.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

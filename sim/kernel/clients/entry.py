@@ -1,7 +1,5 @@
 """The entry point of the clients unit, and the counting of requests by tenant."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void

@@ -4,8 +4,6 @@ The balancers choose it for the request that opens the connection. It is collect
 so attempts that fail or lose to a hedge leave no trace. Messages then follow it without being balanced.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import prefetch

@@ -1,7 +1,5 @@
 """What an open long-lived connection occupies at each hop: a slot of `max_connections`, and a count at the balancer."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

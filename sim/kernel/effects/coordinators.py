@@ -4,8 +4,6 @@ Both run their forward steps as one branch, so `join_needed` is 0 afterwards if 
 found undecided at recovery is aborted.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import i8, kernel, void

@@ -1,7 +1,5 @@
 """The entry points of the effects unit: one for the kernel, and one for the control plane."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

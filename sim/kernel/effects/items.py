@@ -5,8 +5,6 @@ and its number, so a retry or a redelivery works for the same item as the origin
 `sim.model.steps.effects.items` decides where items begin.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

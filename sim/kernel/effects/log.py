@@ -4,8 +4,6 @@ Each task has a *context*: the entry of the innermost transaction, key, saga or 
 calls inherit it. A negative context marks the call that carries the commit of that entry to a store.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import make_array_accessor, prefetch

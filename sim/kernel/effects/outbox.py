@@ -4,8 +4,6 @@ It saves its position only after it has handled them. After a crash it continues
 handles some rows twice.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

@@ -3,8 +3,6 @@
 A commit takes effect at the database, whether or not its client lives to see the response.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.effects.items import are_related
 from sim.kernel.effects.log import (

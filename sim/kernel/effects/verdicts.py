@@ -5,8 +5,6 @@ its state in the log. The `key` of an item becomes the mask of the effects that 
 linked by `next`, with one entry for each effect that is in force. Only such an entry has `ended`: its first commit.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import floats_at, make_array_accessor, prefetch

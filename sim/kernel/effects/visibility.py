@@ -5,8 +5,6 @@ position. A crash before the flush, or a failover to a replica that lags, thus r
 together.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel
 from sim.kernel.effects.log import has_crashed_since, is_running, log_of
 from sim.kernel.replication.epochs import contains_entry

@@ -4,8 +4,6 @@ As long as the connection's window limits the message, it is sent as packets, ju
 an ample bandwidth changes nothing. It becomes a transfer once the bandwidth is its limit.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.links import messages, resources, transfers
 from sim.kernel.state.link_tables import AFTER_DEPARTURE, AS_PACKETS, AS_TRANSFER

@@ -5,8 +5,6 @@ no worker reads yet stalls there. A download wakes the attempt that waits for it
 one piece, so a limit has no effect on its path.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.links import messages, sharing, timers, transfers
 from sim.kernel.state.bodies import STALLED_RATE, body_bytes, body_row, body_under_way, has_waiter, is_stalled

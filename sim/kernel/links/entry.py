@@ -1,7 +1,5 @@
 """The entry points of the model of bandwidth. The kernel and the transport call them by address."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, kernel, void

@@ -1,7 +1,5 @@
 """Send packets over shared resources: let them wait in buffers, and start and end their transfers."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import uniform

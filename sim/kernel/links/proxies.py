@@ -13,8 +13,6 @@ at the end: the forwarded attempt, and a worker that sends its response, wait un
 buffers on its way. An upload stalls when it has filled those buffers, until a worker reads it.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

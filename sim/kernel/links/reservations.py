@@ -4,8 +4,6 @@ A message joins the backlogs of its path as a whole, when it is sent. If it need
 thus get there too early. So it is planned only if the path sends it, and all that is queued, in a small part of one.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

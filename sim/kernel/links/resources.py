@@ -1,7 +1,5 @@
 """The backlog and the gauges of a link or an interface, and the time that a message waits in its buffer."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE

@@ -6,8 +6,6 @@ has a full resource at which no other is faster. A resource that violates this g
 its transfers could send elsewhere. That changes some rates, and so the loads of other resources, until none is left.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

@@ -4,8 +4,6 @@ The messages of a replica group wait while an earlier one is a transfer. The str
 simulated one by one, adds its bytes to that transfer.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

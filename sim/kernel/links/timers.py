@@ -4,8 +4,6 @@ One change of a rate can move the ends of many transfers. The kernel's own queue
 one for the earliest of them.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import i8, kernel, void

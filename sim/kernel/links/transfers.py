@@ -6,8 +6,6 @@ expected. From then on it is the receive window, or on a lossy path sqrt(3 / 2p)
 CCR 27(3), 1997), if that is less. Protocol headers and acknowledgements use no bandwidth.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

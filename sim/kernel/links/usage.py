@@ -1,7 +1,5 @@
 """Count the bytes that each owner, such as a call edge, sends through each resource in the measured time."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 

@@ -5,8 +5,6 @@ As a TCP connection does (RFC 5681, section 4.1), such a path keeps its window u
 retransmission timeout. An idle path is then the same as an unknown one, so its row of the hash table is simply reused.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -5,8 +5,6 @@ Each item arrives as a task of its own, so its broker or channel needs to know n
 once, in a branch. Then all tasks of the batch end with that outcome.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part, new_origin, wait_for_batch
 from sim.kernel.messaging.go_channels import next_choice_key, receive_next_work

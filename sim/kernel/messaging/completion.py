@@ -6,8 +6,6 @@ carry. If a message is lost or abandoned, the request counts as an error; a requ
 A batch has an origin of its own for the work that it hands on. The origins of its items wait for that one.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.messaging.request_starts import remember_start

@@ -4,8 +4,6 @@ A message counts from the moment at which it enters a backlog, and only its firs
 the start of the request that caused it.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

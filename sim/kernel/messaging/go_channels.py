@@ -9,8 +9,6 @@ senders. All workers that range over a channel are identical, so idle workers ar
 row that a worker runs; it belongs to the request that sent it. This module is compiled separately from the main loop.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

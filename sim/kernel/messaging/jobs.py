@@ -4,8 +4,6 @@ The handler of a consumer or of channel workers begins with START, or with the f
 is compiled separately from the main loop.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import CompilationUnit, b1, f8, i8, kernel, void
 from sim.kernel.messaging import batches
 from sim.kernel.messaging.deliveries import JOB_BEGINS, KILLED_AFTER_ACK

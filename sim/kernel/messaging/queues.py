@@ -25,8 +25,6 @@ If the edges to a broker are BY_LIBRARY, a publisher's request never leaves its 
 immediately, send it as the broker's client library would, and answer the request themselves.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import prefetch
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void
 from sim.kernel.messaging import stopping

@@ -3,8 +3,6 @@
 They return in any order, so a pairing heap finds the oldest. It serves only to measure the backlog.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void

@@ -4,8 +4,6 @@ A handler continues after its caller has given up, and can hand on a job when th
 job is timed from the start of its request like any other; otherwise a shorter timeout would make jobs look faster.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.rpc.versions import find_write, insert_tag
 from sim.kernel.state.codes import NONE

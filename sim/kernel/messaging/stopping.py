@@ -4,8 +4,6 @@ A delivery that the consumer gives back ends as CANCELLED, and its broker then p
 One that it keeps until it exits gets no response, and its broker takes it back when the process is gone.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.messaging.jobs import RUN
 from sim.kernel.rpc.admission import finish_handler

@@ -1,7 +1,5 @@
 """The flow of the work items in Go channels. An item counts from the moment at which a channel accepts it."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.completion import find_completion_tracker, finish_async_part
 from sim.kernel.messaging.request_starts import start_of_request

@@ -1,7 +1,5 @@
 """Count the answers that lack the reply of an optional step."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex

@@ -1,7 +1,5 @@
 """Record the meters, the requests of each instance and queue, and the attempts of calls, when a time window ends."""
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import floats_at, integers_at, make_record_accessor
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.core.compiled.row_types import row

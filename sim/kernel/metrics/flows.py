@@ -1,7 +1,5 @@
 """What every flow counts, whether its items are requests or jobs: waits and stale reads."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex

@@ -1,7 +1,5 @@
 """Counters for offered requests, their outcomes and their latencies."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import prefetch

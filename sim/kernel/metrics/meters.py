@@ -3,8 +3,6 @@
 A meter lies in the arena, and is known by its offset there. The offset 0 means that nothing is measured.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.core.compiled.row_types import row
 from sim.kernel.state.hooks import arena_records

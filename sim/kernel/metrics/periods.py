@@ -4,8 +4,6 @@ A *series* is one flow for the users of one traffic class in one region. An item
 request began, whenever it ends, so the periods add up to the measured requests of the whole run.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.histogram import latency_bin_index

@@ -1,7 +1,5 @@
 """Time series windows: record how much each metric has increased since the previous window."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import counts_at, floats_at, integers_at, make_record_accessor

@@ -1,7 +1,5 @@
 """The entry points of the tracer. It is compiled separately, and the kernel calls it only for traced rows."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, u8, void

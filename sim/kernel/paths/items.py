@@ -4,8 +4,6 @@ When the tables are full, half of the items are dropped. Which half depends on t
 the items of a run remain a subset of those of any run that keeps more.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.paths.sampling import evenly_spread
 from sim.kernel.paths.tables import ENTRIES, paths_of

@@ -3,8 +3,6 @@
 A job is timed from the start of its request, so its path continues that of the step which handed it over.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.effects.log import log_of
 from sim.kernel.messaging.request_starts import start_of_request

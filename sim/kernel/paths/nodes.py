@@ -1,7 +1,5 @@
 """Extend, copy and free paths."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

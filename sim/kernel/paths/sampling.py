@@ -5,8 +5,6 @@ only on the past, and its weight is the inverse of that probability, so the tota
 the request's number: it draws no random number, and variants with the same traffic follow the same requests.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import GOLDEN

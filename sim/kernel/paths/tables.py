@@ -1,7 +1,5 @@
 """The record of a run's critical paths, and the labels of their nodes."""
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import make_record_accessor
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.jit import i8, kernel

@@ -1,7 +1,5 @@
 """Add the path of a finished request or job to the totals of its flow, its ending and its latency class."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import GOLDEN

@@ -1,7 +1,5 @@
 """Raft's AppendEntries: followers accept entries; the leader tracks their progress and advances the commit index."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.replication.epochs import contains_entry, copy_position, find_common_prefix
 from sim.kernel.replication.proposals import request_append, request_probe_appends

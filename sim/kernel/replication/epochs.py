@@ -5,8 +5,6 @@ e consists of the base of e and the entries of e up to i (log matching, Ongaro &
 identifies it.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.log_tables import POSITION

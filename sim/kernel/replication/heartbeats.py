@@ -5,8 +5,6 @@ a follower is *overdue* if it has not confirmed what the leader had one heartbea
 daemons, the log sends the heartbeat itself.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.replication import append_entries, messages, proposals, replicas
 from sim.kernel.state import codes

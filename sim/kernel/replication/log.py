@@ -17,8 +17,6 @@ Differences from etcd:
 - Only the heartbeats of reads and read index messages use CPU time; log entries do not.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, f8, i8, kernel, void

@@ -6,8 +6,6 @@ one is retransmitted after 200 ms with exponential backoff, until the connection
 read and write timeouts). The message is then dropped, and its sender is notified.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

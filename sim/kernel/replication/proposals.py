@@ -1,7 +1,5 @@
 """Client requests to a replicated log: propose or forward them, complete the committed ones, expire the others."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.replication.epochs import contains_entry, copy_position
 from sim.kernel.replication.messages import mark_appended, release_proposal, unlink_proposal

@@ -9,8 +9,6 @@ at a time. An entry is committed when a quorum has it on disk, counting the lead
 commits only by an entry of its own term (section 5.4.2).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

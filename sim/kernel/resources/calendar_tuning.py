@@ -1,7 +1,5 @@
 """Switch the calendar queue on and off, and adapt the width of its buckets to the rate of events."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import KERNEL, i8, kernel, u8, void
 from sim.kernel.resources.processors import sift_heap_entry
 from sim.kernel.state.calendar import remove_from_calendar

@@ -7,8 +7,6 @@ cancelled or killed, the job still runs, and the generation check discards its r
 A large operation on a disk is split into blocks. Each joins the end of the queue when the previous one is done.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

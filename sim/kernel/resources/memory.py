@@ -5,8 +5,6 @@ the largest working set is killed, as by Linux's OOM killer (mm/oom_kill.c, `oom
 control plane does the killing: a signal names the victim, and the kernel returns before the next event.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.codes import NONE, SIGNAL_FULL
 from sim.kernel.state.rows import signal_control_plane

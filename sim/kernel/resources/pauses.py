@@ -4,8 +4,6 @@ Runs without pauses pay almost nothing: an event's target is only checked while 
 paused process makes no CPU progress because it requests no cores from its node.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.processors import core_demand, update_accounting, update_core_demand
 from sim.kernel.state import codes, path_codes

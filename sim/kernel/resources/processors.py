@@ -9,8 +9,6 @@ instance's earliest end is kept in an indexed heap, `armed`, and updated in plac
 instance becomes idle.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

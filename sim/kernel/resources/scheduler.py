@@ -7,8 +7,6 @@ is then throttled until the next period. Unused quota is lost.
 Not modelled: `cpu.max.burst`, the distribution of quota to cores in slices of 5 ms, and accounting at timer ticks.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel
 from sim.kernel.resources.pauses import update_core_cap
 from sim.kernel.resources.processors import finish_burst, start_burst

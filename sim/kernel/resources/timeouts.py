@@ -9,8 +9,6 @@ Call deadlines can be inherited, so they are in no particular order. An attempt 
 timeout gets a removable entry in the processors' `armed` heap instead. So does an attempt with a read timeout.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void

@@ -1,7 +1,5 @@
 """Admission control at a server: concurrency limits, the worker queue, priorities, and the release of workers."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

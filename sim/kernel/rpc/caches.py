@@ -7,8 +7,6 @@ A call that misses becomes the *leader* and goes to the servers. Later calls of 
 for it, in a circular list that starts at the leader.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address, prefetch

@@ -1,7 +1,5 @@
 """The end of attempts, calls and requests: record the outcome, retry or abandon, and resume the caller."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

@@ -5,8 +5,6 @@ work that it caused has ended. While the caller waits, `task.call` and the call'
 abandoned attempt has no call.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

@@ -1,8 +1,6 @@
 """Client-side load balancing: reset a balancer (channel), update its list of servers, pick a server and notify the
 balancing policy."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

@@ -3,8 +3,6 @@
 An edge with a filter that `queues` has one queue for each client, stored in that filter's cell.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void

@@ -1,7 +1,5 @@
 """Calls that are never sent. They let filters and balancers place a connection that no request has asked for."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

@@ -4,8 +4,6 @@ An edge lists its filters, outermost first. Each client of the edge has one *cel
 state. An edge without filters of some kind pays only one comparison for that kind.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

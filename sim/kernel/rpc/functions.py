@@ -6,8 +6,6 @@ is left to start, the attempt is throttled. The platform knows all instances, so
 With `per: region`, only the instances in the caller's nearest region count, unless all their hosts are down.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void

@@ -4,8 +4,6 @@ A policy fills a table from a client's server list. Clients with the same policy
 kept in a fixed-size set-associative cache; an evicted table is filled again when it is needed.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address, integers_at

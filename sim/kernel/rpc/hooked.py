@@ -4,8 +4,6 @@ The kernel calls hooks by address, so adding a built-in or user-defined class ne
 inputs by the names of its parameters.
 """
 
-from __future__ import annotations
-
 import inspect
 import re
 from collections.abc import Mapping

@@ -3,8 +3,6 @@
 A message's latency is a pure function of its random key, so a cancel message can reuse the latency of its request.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8
 from sim.core.compiled.keys import NETWORK_BACK, NETWORK_OUT

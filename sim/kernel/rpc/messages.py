@@ -4,8 +4,6 @@ An operation runs in a branch of the request that caused it. Background work has
 with an odd number are one-way: their end is not signalled.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

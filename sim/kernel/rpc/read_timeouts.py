@@ -6,8 +6,6 @@ since. The wait for a connection is no silence: the transport's connect timeout 
 time in which a proxy does not read, because its own client is slow.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

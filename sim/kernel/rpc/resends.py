@@ -4,8 +4,6 @@ This is for the default transport, and needs no packets. Between two tries the a
 `DELIVER` event. A request that the host had accepted before it died is not sent again, because it was acknowledged.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.state import codes, path_codes

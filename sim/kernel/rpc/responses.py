@@ -1,7 +1,5 @@
 """Send a server's response to the caller, or leave the caller without one."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.rpc.latency import attempt_latency
 from sim.kernel.rpc.size_limits import refuses_message

@@ -4,8 +4,6 @@ During its back-off, the call stays assigned to that server, so a balancer that 
 Source: HAProxy 2.6.12, `stream_choose_redispatch`, which calls `sess_change_server` only to go elsewhere.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

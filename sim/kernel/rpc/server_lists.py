@@ -4,8 +4,6 @@ A list's *identity* is a 64-bit hash: of its servers in order, or of the inputs 
 the same inputs share an entry. Nothing needs to be invalidated, and the cache is cleared when it is full.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -1,7 +1,5 @@
 """End the requests (tasks) at a server by completion, cancellation or crash. `sim.kernel.rpc.admission` starts them."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.resources.processors import (
     adjust_running_bursts,

@@ -1,7 +1,5 @@
 """Session affinity tables: caches that map a session key to the server that it last used."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, u8, void
 from sim.kernel.rpc.caches import drop_entry, find_entry, link_entry, store_entry, unlink_entry
 from sim.kernel.state.codes import NONE

@@ -4,8 +4,6 @@ A shard map is a run of arena words that `sim.systems.sharding.router` writes: t
 the key space, two by shard, and the version of the map that each instance knows.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

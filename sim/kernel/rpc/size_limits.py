@@ -1,7 +1,5 @@
 """Refuse messages that are larger than their receiver accepts. The attempt ends as an `error`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel
 from sim.kernel.state import codes, path_codes, payloads, traces
 from sim.kernel.state.tables import STATE

@@ -5,8 +5,6 @@ unless it has already started (Dean & Barroso, "The Tail at Scale", CACM 2013, "
 take the plain network latency and are never lost.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -9,8 +9,6 @@ Two hash tables hold the last write of each key and of each request. They grow w
 touches little memory, and forget their oldest rows when they are full.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

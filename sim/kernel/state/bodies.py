@@ -1,7 +1,5 @@
 """Look up the bodies of the messages that proxies stream (`sim.kernel.links.proxies`)."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel

@@ -4,8 +4,6 @@ Time is divided into a ring of buckets, most of which hold one event or none. Th
 then goes to a heap. The main loop takes the earliest event of all queues, so no result depends on where an event waits.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import trailing_zeros

@@ -1,7 +1,5 @@
 """Row types of the calendar queue (`sim.kernel.state.calendar`)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row, time_ordered_row_type
 
 BUCKETS, ENTRIES = 1 << 17, 1 << 16

@@ -1,7 +1,5 @@
 """Row types and codes for tenants and long-lived connections. See `sim.kernel.clients`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 MAX_TENANTS = 1 << 20

@@ -1,7 +1,5 @@
 """Named constants of the kernel: outcomes, states, events, models, status codes."""
 
-from __future__ import annotations
-
 NONE = -1
 
 OK, ERROR, TIMEOUT, REFUSED, RESET, SHED, UNAVAILABLE, TOO_DEEP, CANCELLED, KILLED, LOST = range(11)

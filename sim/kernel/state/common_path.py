@@ -1,7 +1,5 @@
 """The common path of a request, for the compiler: optional features are off. This affects only speed."""
 
-from __future__ import annotations
-
 from sim.kernel.state.codes import BY_NETWORK, NONE
 
 

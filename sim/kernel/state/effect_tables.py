@@ -1,7 +1,5 @@
 """Row types and codes of the effect log. See `sim.kernel.effects`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 MAX_EFFECTS, MAX_GROUPS, MAX_PARTICIPANTS = 62, 32, 8

@@ -8,8 +8,6 @@ Heaps here have four children a node: half as many levels as with two, and the c
 Ladner, The Influence of Caches on the Performance of Heaps, ACM JEA 1, 1996).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

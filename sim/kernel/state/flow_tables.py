@@ -1,7 +1,5 @@
 """Row types for flows, for the tasks that run jobs, and for the batches that these tasks form."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 FLOW_COUNTERS = (

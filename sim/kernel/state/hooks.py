@@ -4,8 +4,6 @@ Balancing policies, the transport and replicated logs are C functions with one c
 stored in the tables. Adding more of them neither recompiles the kernel nor lengthens its argument list.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

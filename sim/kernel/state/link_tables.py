@@ -1,7 +1,5 @@
 """Row types and operations of the model of bandwidth (`sim.kernel.links`)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 MAX_TRANSFERS = 100_000

@@ -3,8 +3,6 @@
 Each factory specializes its functions for the given field names. They are inlined into their callers.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.compiled.jit import kernel

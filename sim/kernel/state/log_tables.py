@@ -1,7 +1,5 @@
 """Row types for replicated logs: groups, replicas, peer messages, proposals and epochs."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 POSITION = row(

@@ -1,7 +1,5 @@
 """Row types for measurements: statistics, recorded requests, load reports and signals to the control plane."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 from sim.kernel.state.request_tables import (
     OUTCOME_COUNT,

@@ -1,7 +1,5 @@
 """Report the steps of compiled protocols to the event log (`sim.engine.inspection`), while one is recorded."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.tables import CAPACITY, STATE, annex
 

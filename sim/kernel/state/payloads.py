@@ -5,8 +5,6 @@ A payload also carries the size of a batch, and the flow and the item of its wor
 Callers check `S.has_payloads` first.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -1,7 +1,5 @@
 """Row types for the measurements of flows by period. See `sim.kernel.metrics.periods`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.histogram import BINS, BINS_PER_OCTAVE
 from sim.core.compiled.row_types import row
 from sim.kernel.state.request_tables import OUTCOME_COUNT

@@ -1,7 +1,5 @@
 """Row types of the fast path for messages on healthy paths (`sim.kernel.transport.fast_path`)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 MAX_PIECES = 64

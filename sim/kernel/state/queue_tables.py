@@ -1,7 +1,5 @@
 """Row types for message queues: brokers, queues, consumers, messages, and origins (the requests that caused them)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 BROKER = row(

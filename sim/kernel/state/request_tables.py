@@ -1,8 +1,6 @@
 """Row types of the kernel's tables for requests: tasks, calls, events, handler steps, call edges and traffic
 classes."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row, time_ordered_row_type
 from sim.core.traffic import ARRIVAL
 from sim.kernel.state.codes import CAUSES, LOOP_DEPTH, OUTCOMES

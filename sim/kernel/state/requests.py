@@ -4,8 +4,6 @@ Calls, tasks and queue messages carry their key. The other attributes are comput
 class and number, so unused ones cost nothing.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

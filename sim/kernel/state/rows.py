@@ -1,7 +1,5 @@
 """Allocation of task and call rows, the list of tasks at each instance, and signals to the control plane."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import derive
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.keys import BRANCH

@@ -1,7 +1,5 @@
 """Row types for the deployed system: nodes, services, instances, balancer channels, plugin state and caches."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 INSTANCE = row(

@@ -6,8 +6,6 @@ space and little memory (docs/reference/performance.md).
 Tables that would overflow stop the kernel before the event that needs the room (status FULL), never in its middle.
 """
 
-from __future__ import annotations
-
 import mmap
 from functools import cache
 from typing import Any

@@ -5,8 +5,6 @@ queued message inherits the mark of the attempt that created it. Trace state is 
 while its row has a `path` (`sim.kernel.paths`), so a request that is not traced pays one comparison per trace point.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import make_record_accessor

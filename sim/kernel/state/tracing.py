@@ -1,7 +1,5 @@
 """The check with which the kernel skips the tracer for rows that are not traced."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.state.hooks import call_compiled_unit
 from sim.kernel.state.tables import STATE

@@ -1,7 +1,5 @@
 """Row types for the transport model: links, impairments, transport settings, listeners, connections and packets."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 LINK = row(

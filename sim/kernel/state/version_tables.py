@@ -1,7 +1,5 @@
 """Row types of the kernel's tables that find stale reads. See `sim.kernel.rpc.versions`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.row_types import row
 
 WRITE = row(

@@ -1,7 +1,5 @@
 """The kernel's tables in WebAssembly: smaller capacities, and memory that is reused from run to run."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import Any
 

@@ -8,8 +8,6 @@ Source: grpc-go 1.60.1: `resetTransport` in clientconn.go, `Exponential.Backoff`
 address has its own.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

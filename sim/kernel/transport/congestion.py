@@ -1,7 +1,5 @@
 """TCP congestion control (RFC 5681) and round-trip time estimation (RFC 6298)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.state.tables import STATE, annex
 

@@ -1,7 +1,5 @@
 """The state of an open connection: bind attempts to it, list it in its pool, and close it or time it out."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void

@@ -13,8 +13,6 @@ If a process crashes on a live host, its connections are closed, and clients not
 closes nothing: clients find out by a timeout, or by a reset after the host is back.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.core.compiled.keys import PROCESS_WORD

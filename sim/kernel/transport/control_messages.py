@@ -4,8 +4,6 @@ These messages have the same latencies, losses and faults as packets, and the re
 sender, the receiver and the time of sending. Where there is a bandwidth, they also send a parcel.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import floats_at, integers_at

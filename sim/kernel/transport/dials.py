@@ -1,7 +1,5 @@
 """Attempts that wait for a connection, and the dialling of new connections for `sim.kernel.transport.connections`."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

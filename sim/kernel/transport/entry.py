@@ -8,8 +8,6 @@ run it. There are three transports:
 - `tcp`: see `sim.kernel.transport.streams` and `sim.kernel.transport.connections`.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -4,8 +4,6 @@ A lookup queries each candidate name in turn, with a datagram that is resent aft
 come from `sim.systems.registries.dns`.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

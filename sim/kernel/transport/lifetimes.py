@@ -8,8 +8,6 @@ Pings follow Go's HTTP/2 client (x/net 0.20, `ReadIdleTimeout` and `PingTimeout`
 process. TCP keep-alive probes (tcp(7)) are answered by its host.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

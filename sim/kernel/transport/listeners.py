@@ -5,8 +5,6 @@ session limit, further connections wait in FIFO order (PgBouncer 1.18, `pool_mod
 as the client closes its connection, or its process crashes on a live host.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -13,8 +13,6 @@ server does not reply, and a paused one replies later. An instance that has just
 random client (Lu et al., "Join-Idle-Queue", Performance Evaluation 68, 2011).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

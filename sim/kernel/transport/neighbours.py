@@ -8,8 +8,6 @@ The model assumes that the two hosts were in contact until the crash. Source: `n
 `__neigh_event_send` in net/core/neighbour.c, with the defaults of Linux 7.3.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import i8, kernel, void

@@ -6,8 +6,6 @@ path (`sim.kernel.links`). On each link it may then lose segments, and takes the
 The packet is an I/O job there whose work is its size in bytes.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -5,8 +5,6 @@ uses the same links and interfaces as a call, and triggers an event when it has 
 event comes at once, and the sender must check that the message can still arrive.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

@@ -4,8 +4,6 @@ A connection is identified by both addresses and ports, so each destination addr
 ports are counted in a timer wheel, which needs no events: a port is freed up to one tick early.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex

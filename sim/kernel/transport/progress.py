@@ -7,8 +7,6 @@ A proxy passes bytes on as it gets them. So the bytes of a forwarded attempt als
 long as their paths work. The body of a streamed message takes that role once the rest of the message is on its way.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import codes, payloads

@@ -6,8 +6,6 @@ connections, and is dialled anew if it returns. Source: grpc-go 1.60.1, `UpdateC
 to that server starts the dial, and goes elsewhere.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -3,8 +3,6 @@
 Where routes are equally short, each switch picks the next link by a hash of the connection (ECMP).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

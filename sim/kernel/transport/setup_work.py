@@ -4,8 +4,6 @@ The handshake packet waits for a job on the instance's cores, as it would for a 
 a request either, so it is kept out of `in_system`, which limits, balancers and the memory model read.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.resources.io_jobs import start_io_job
 from sim.kernel.state.codes import NONE, PACKET_PC

@@ -9,8 +9,6 @@ The model assumes perfect selective acknowledgements, that later acknowledgement
 timeouts.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

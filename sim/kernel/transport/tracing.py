@@ -4,8 +4,6 @@ A request or a response is as late as its last packet, so that packet speaks for
 (`sim.kernel.state.path_codes`) that describes what a packet does now.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, f8, i8, kernel, void

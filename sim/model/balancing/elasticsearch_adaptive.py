@@ -1,8 +1,6 @@
 """`elasticsearch_adaptive@9.4`: Elasticsearch's variant of C3, which ranks servers by queue length, service time and
 response time. `elasticsearch_adaptive@9.5`: ranks servers by queue length and service time only."""
 
-from __future__ import annotations
-
 from sim.kernel.state.codes import OK
 from sim.model.balancing.policy import register
 from sim.model.balancing.shared import CountsOutstanding

@@ -1,8 +1,6 @@
 """`envoy_least_request`: picks the less loaded of two random servers. `envoy_round_robin`: picks servers in turn; each
 client starts at a different server."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any, ClassVar

@@ -1,7 +1,5 @@
 """Envoy's client-side weighted round robin: weights follow each server's reported requests per unit of CPU."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.balancing.envoy import (
     EDF_CLIENT_FIELDS,

@@ -1,7 +1,5 @@
 """`fewest_connections`: sends a new connection to the server with the fewest connections from all clients."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 from sim.model.balancing.shared import WEIGHTS

@@ -1,7 +1,5 @@
 """gRPC's weighted round robin: weights follow each server's reported requests per unit of CPU."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.parameters import Parameter
 from sim.kernel.state.codes import REFUSED, RESET

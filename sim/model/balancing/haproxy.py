@@ -2,8 +2,6 @@
 random servers, but draws some servers more often. `haproxy_leastconn`: picks the server with the fewest requests
 relative to its weight."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`haproxy_roundrobin`: picks servers in turn, by weight."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.model.balancing.haproxy_weights import (
     CLIENT_FIELDS,

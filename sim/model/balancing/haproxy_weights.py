@@ -1,7 +1,5 @@
 """HAProxy's effective server weights, counted in sixteenths, with slow start for returning servers."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.balancing.shared import is_new_server

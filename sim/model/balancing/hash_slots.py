@@ -1,7 +1,5 @@
 """Hash slots: each key belongs to one of 16,384 slots, and each server has a range of them."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 

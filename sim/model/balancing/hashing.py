@@ -1,7 +1,5 @@
 """Shared parts of hash-based policies: weights, and consistent hashing with bounded loads."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

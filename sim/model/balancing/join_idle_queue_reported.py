@@ -1,7 +1,5 @@
 """Join-Idle-Queue with notifications: picks the server that first told the client that it is idle."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 from sim.model.balancing.shared import is_in_view

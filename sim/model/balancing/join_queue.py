@@ -1,8 +1,6 @@
 """`join_shortest_queue`: picks the server with the fewest requests, with perfect knowledge. `join_idle_queue`: picks an
 idle server, with perfect knowledge."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 from sim.model.balancing.shared import make_minimum_picker

@@ -1,7 +1,5 @@
 """Least outstanding: the instance with the fewest open requests from this client."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Maglev hashing: maps each key to a server with a lookup table in which all servers have equal shares."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -1,8 +1,6 @@
 """`nginx_round_robin`: picks servers in turn by weight, and pauses failing ones. `nginx_least_conn`: picks the server
 with the fewest requests relative to its weight, and pauses failing ones."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.core.tuning import FAILURE_THRESHOLD

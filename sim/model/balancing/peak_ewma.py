@@ -1,8 +1,6 @@
 """`finagle_peak_ewma`: picks, of two random servers, the one with the lower latency × requests. `linkerd_peak_ewma`:
 like `finagle_peak_ewma`, but a new server starts with a latency of 30 ms."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.draws import uniform

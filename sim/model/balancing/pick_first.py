@@ -1,7 +1,5 @@
 """Pick first: all requests go to one server, until it can no longer be reached."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.draws import uniform

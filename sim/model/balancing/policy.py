@@ -1,7 +1,5 @@
 """The base class of load-balancing policies, and their registry."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import cache
 from inspect import signature

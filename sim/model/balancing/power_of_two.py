@@ -1,7 +1,5 @@
 """Power of d choices: of d random instances, the one with the fewest open requests from this client."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import register
 from sim.model.balancing.shared import CountsOutstanding, draw_without_replacement

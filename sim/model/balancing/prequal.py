@@ -1,7 +1,5 @@
 """Prequal: picks the fastest of the recently probed servers that have few requests in flight."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import Policy, register

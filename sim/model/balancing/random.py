@@ -1,7 +1,5 @@
 """Random: each known instance with equal probability, or by weight."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Rendezvous hashing: maps each key to a server, which stays the same when other servers join or leave."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 

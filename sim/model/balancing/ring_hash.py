@@ -1,7 +1,5 @@
 """Ring hash: maps each key to the next server on a hash ring, on which every server has many points."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Round robin: the known instances in turn, for each client separately."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.model.balancing.policy import Policy, register
 

@@ -1,7 +1,5 @@
 """Helpers shared by balancing policies: weights, detection of new servers, and random selection."""
 
-from __future__ import annotations
-
 from typing import Any, ClassVar
 
 from sim.core.compiled.draws import uniform

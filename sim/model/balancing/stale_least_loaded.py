@@ -1,7 +1,5 @@
 """Least loaded by periodic reports: picks the instance that had the fewest requests at the last poll."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import Policy, register
 

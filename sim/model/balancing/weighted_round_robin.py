@@ -1,7 +1,5 @@
 """Smooth weighted round robin: in turn, instances with a higher weight more often."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.balancing.policy import Policy, register
 

@@ -18,8 +18,6 @@ The events are the classes of `sim.model.checks.events`:
     views          Registration (also at time 0), View
 """
 
-from __future__ import annotations
-
 from sim.model.checks.base import Check
 from sim.model.checks.linearizability import LinearizableCheck
 from sim.model.checks.locks import FencingCheck

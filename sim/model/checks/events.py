@@ -3,8 +3,6 @@
 Times are true simulated times in seconds. A group is a Raft group, a gossip pool, or a protected resource.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Linearizability check for locks. Each is checked separately (Horn & Kroening 2015: P-compositionality)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

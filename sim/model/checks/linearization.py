@@ -12,8 +12,6 @@ only when a response requires it. Three reductions speed it up without changing 
 An operation precedes another if it returned before the other was called, or at the same time and for the same client.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -5,8 +5,6 @@ A lease-based lock cannot guarantee exclusion to its holder, but fencing tokens 
 must have one holder.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from sim.model.checks.base import Check

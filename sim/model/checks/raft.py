@@ -5,8 +5,6 @@ term)` to `(previous term, data)`. As long as that map has no conflict, two logs
 earlier ones, which is the Log Matching property.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field

@@ -4,8 +4,6 @@ For each observer, a member that is dead, has left or is suspected at incarnatio
 incarnation above i. An observer's incarnation for a member never decreases, and only the member itself raises it.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from sim.model.checks.base import Check

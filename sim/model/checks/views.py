@@ -3,8 +3,6 @@
 Views need not be fresh: an instance that is gone may stay in a view for as long as the registry allows.
 """
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from sim.model.checks.base import Check

@@ -1,7 +1,5 @@
 """`resilience4j@2.4`: rejects all calls for a while after too many have failed or were slow."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

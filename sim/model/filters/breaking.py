@@ -1,7 +1,5 @@
 """Shared parts of circuit breakers (the `breaker` stage)."""
 
-from __future__ import annotations
-
 from typing import ClassVar
 
 from sim.kernel.state.codes import SHED

@@ -1,7 +1,5 @@
 """`envoy`: allows retries only as a share of the client's attempts, so that they cannot start a storm."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import NO_OTHER

@@ -1,7 +1,5 @@
 """`finagle`: a token bucket that limits retries and hedges to a share of the requests."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import NO_OTHER

@@ -1,7 +1,5 @@
 """`grpc`: stops retries and hedges while too many attempts fail."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import NO_OTHER
 from sim.kernel.state.codes import OK, UNDER_WAY

@@ -1,7 +1,5 @@
 """`fixed` and library bulkheads: limit the number of concurrent calls from a client to a service."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """`local`: caches successful responses in the caller's own process."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.core.parameters import SIZE, words
 from sim.core.tuning import CACHE_TTL

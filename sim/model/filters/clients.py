@@ -1,8 +1,6 @@
 """Retry policies of real clients, in scenario syntax. A scenario selects one with, for example, `retry:
 envoy`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Shared parts of outlier ejection filters (the `eject` stage)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """`envoy`: Envoy's circuit breakers, which limit a client's connections, requests and retries to a service."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

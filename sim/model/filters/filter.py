@@ -1,7 +1,5 @@
 """The base class of client filters, and their registry."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar, NamedTuple

@@ -1,7 +1,5 @@
 """`finagle`: ejects a server that fails several times in a row or too often, and later probes it with one request."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.draws import uniform

@@ -1,7 +1,5 @@
 """`gobreaker@2.4`: rejects all calls for a while after several have failed in a row."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.core.tuning import BACK_OFF, FAILURE_THRESHOLD
 from sim.kernel.state.codes import OK

@@ -1,7 +1,5 @@
 """`haproxy`: limits the concurrent requests of each server, and queues the others."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """`hedge`: sends a copy of a slow request to another server, and uses the first successful response."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import CANCEL_OTHERS, NO_OTHER
 from sim.kernel.state.codes import CANCELLED, OK, TIMEOUT, UNDER_WAY

@@ -1,7 +1,5 @@
 """`envoy`: retries a request that takes too long, while still waiting for the first attempt."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

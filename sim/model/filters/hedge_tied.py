@@ -1,7 +1,5 @@
 """`tied`: sends each request to two servers; the one that starts first cancels the other."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import NO_OTHER
 from sim.kernel.state.codes import OK, UNDER_WAY

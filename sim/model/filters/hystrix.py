@@ -1,7 +1,5 @@
 """`hystrix@1.5`: checks the failure rate twice a second, and rejects all calls for a while if it is too high."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,8 +1,6 @@
 """`prefer_close`: clients use the servers of their own zone as long as there is one. `kubernetes`: each zone gets
 servers by its share of the CPU, if that can be even enough."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.jit import kernel

@@ -1,7 +1,5 @@
 """`linkerd`: ejects a server after several consecutive failures, and later probes it with one request at a time."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.distributions import Parameter
 from sim.core.tuning import FAILURE_THRESHOLD

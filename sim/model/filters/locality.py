@@ -1,7 +1,5 @@
 """`envoy`: prefers nearby servers, and fails over to more distant ones when too few of them are healthy."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter

@@ -1,7 +1,5 @@
 """`envoy_weighted`: splits calls among zones by weight, with less for a zone that has too few healthy servers."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import UNCACHED

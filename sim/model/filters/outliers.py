@@ -1,7 +1,5 @@
 """Shared parts of Envoy's and gRPC's outlier detection, which sweeps all servers every 10 s by default."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """`envoy`: ejects a server after five consecutive errors, or if it fails more often than the others."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """`grpc`: ejects a server if it fails more often than the others."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

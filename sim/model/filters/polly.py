@@ -1,7 +1,5 @@
 """`polly@8.7`: rejects all calls for a while after too large a share has failed."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`resilience4j_rate`: limits the number of calls that a client starts to a service in each period."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

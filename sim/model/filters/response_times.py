@@ -3,8 +3,6 @@
 Finagle keeps the same three windows of 10 s (`WindowedPercentileHistogram`), but counts a window only once it is over.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

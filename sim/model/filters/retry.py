@@ -1,7 +1,5 @@
 """`retry`: repeats a failed attempt after a backoff."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

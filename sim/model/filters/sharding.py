@@ -4,8 +4,6 @@ The assignment ignores which servers are up, since moving a poisonous tenant wou
 starts with n instances has n slots, and instance i has slot i mod n, also if it is added later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

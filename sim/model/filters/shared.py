@@ -1,7 +1,5 @@
 """`shared`: caches successful responses in a store that all instances query over the network."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

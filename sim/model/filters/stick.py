@@ -1,8 +1,6 @@
 """`haproxy`: each client remembers the server of each session, which is the `key` of its requests. `cookie`: the user's
 browser remembers the server, so all clients send a session to the same one."""
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.kernel.rpc.filters import KEEP_ALL
 from sim.kernel.rpc.sessions import look_up_session, store_session

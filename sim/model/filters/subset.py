@@ -1,8 +1,6 @@
 """`random`: each client uses a random subset of the servers, so that it needs fewer connections. `deterministic`: each
 client uses a subset of the servers, and each server gets the same number of clients."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`adaptive_throttle`: rejects some requests at the client while the service is rejecting many."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.compiled.keys import THROTTLE_WORD

@@ -1,7 +1,5 @@
 """`zone_aware`: keeps as many calls as possible in the client's zone while loading all servers equally."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Scenario syntax of client transports and health checks (`sim.model.policies.clients`)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Annotated, Any

@@ -5,8 +5,6 @@ exponential(8ms)                        the single parameter
 {lognormal: {mean: 1ms, cv: 0.3}}       the canonical form
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -6,8 +6,6 @@
 The type says how a value is read and what the schema allows; most types are a parameter (`sim.model.forms.parameters`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import MISSING, fields
 from functools import partial

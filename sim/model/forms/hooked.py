@@ -1,7 +1,5 @@
 """Read the scenario syntax of policies, filters and limits: `name`, or `{name: {parameters}}`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import pairwise
 from typing import Any

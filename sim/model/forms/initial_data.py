@@ -1,7 +1,5 @@
 """The scenario key `data`: the values with which a store starts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial

@@ -4,8 +4,6 @@ A caller that edits a scenario from outside, such as the web page, can be limite
 names. Otherwise an error message could reveal the contents of any file on the machine.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

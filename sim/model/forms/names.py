@@ -1,7 +1,5 @@
 """Field types for the names of locations: zones, node groups, graph vertices and the ends of a link."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar
 

@@ -1,7 +1,5 @@
 """JSON schemas and regular expressions for numbers and quantities, within a parameter's limits."""
 
-from __future__ import annotations
-
 import re
 from typing import Literal
 

@@ -3,8 +3,6 @@
 Errors use the same units as the input. The field types in `sim.model.forms.fields` are built on these parameters.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, MutableMapping

@@ -1,7 +1,5 @@
 """Parse call policies: balancing, timeouts, retries and filters."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Mapping
 from dataclasses import replace

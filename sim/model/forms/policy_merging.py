@@ -1,7 +1,5 @@
 """Merge call policies, so that specific settings override general ones."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Read the `fields` of a traffic class, which are drawn, and those of a trace, which are columns."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from keyword import iskeyword
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Parse and write plain YAML 1.2 scalars such as `8`, `true`, `~` and `8ms`. `on`, `yes` and `010` remain strings."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping

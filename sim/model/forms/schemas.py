@@ -1,8 +1,6 @@
 """Building blocks of the JSON schema. Each part is declared next to its parser, and `sim.scenario.schema` joins
 them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Read `sim.core.parameters.Settings` classes from a scenario, either singly or as a mapping by name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, MutableMapping
 from dataclasses import replace
 from pathlib import Path

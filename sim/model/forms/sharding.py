@@ -1,7 +1,5 @@
 """The scenario keys `shards` and `reshard`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path

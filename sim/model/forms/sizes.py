@@ -1,7 +1,5 @@
 """Read the size of a message: a number of bytes, or a distribution of them."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

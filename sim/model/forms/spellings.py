@@ -1,7 +1,5 @@
 """Record the non-canonical spellings found while reading a scenario, for `dsim format` and `dsim explain`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from contextvars import ContextVar

@@ -1,7 +1,5 @@
 """Weights of alternatives and priorities: either percentages that add up to 100%, or any positive numbers."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from typing import Annotated, Any, NamedTuple

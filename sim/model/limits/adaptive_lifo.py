@@ -1,7 +1,5 @@
 """`adaptive_lifo`: a free worker takes the oldest waiting request, but the newest while the queue is long."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import TAKE, TAKE_NEWEST, Limit, register
 

@@ -1,7 +1,5 @@
 """`aimd`: a concurrency limit that grows by one while requests succeed, and shrinks by a tenth on a drop or timeout."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register
 from sim.model.limits.samples import LIMIT, SAMPLE_FIELDS, WINDOW, add_latency_sample

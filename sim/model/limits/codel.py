@@ -1,7 +1,5 @@
 """`codel`: drops the oldest waiting requests while all requests wait too long."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.parameters import Parameter

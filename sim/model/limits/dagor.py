@@ -1,7 +1,5 @@
 """`dagor`: while requests wait too long, the server rejects those with the lowest priority."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

@@ -1,7 +1,5 @@
 """`deadline`: a request that can no longer be answered in time is dropped before a worker takes it."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import DROP_OLDEST, REFUSE, TAKE, Limit, register
 

@@ -1,7 +1,5 @@
 """`envoy_adaptive`: a concurrency limit that grows while latency stays close to its no-load minimum."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.draws import uniform

@@ -1,7 +1,5 @@
 """`envoy_admission`: rejects requests with a probability that grows with the recent failure rate."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter

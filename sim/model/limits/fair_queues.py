@@ -1,7 +1,5 @@
 """`fair_queues`: serves clients in turn, so that one with many requests does not delay the others."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

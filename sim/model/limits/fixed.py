@@ -1,7 +1,5 @@
 """`fixed`: limits the number of requests in service and the number that may wait."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`fixed_window`: admits a number of requests in each window of time, and tells the others when the window ends."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

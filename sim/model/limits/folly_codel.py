@@ -1,7 +1,5 @@
 """`folly_codel`: while all requests wait too long, those that waited longest are dropped at once."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import DROP_OLDEST, TAKE, Limit, register

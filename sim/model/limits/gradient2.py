@@ -1,7 +1,5 @@
 """`gradient2`: a limit that shrinks while requests take longer than they usually do, and grows otherwise."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.core.parameters import Parameter

@@ -1,8 +1,6 @@
 """`leaky_bucket`: admits requests at an even rate. Early requests wait up to a burst size, and the rest are
 rejected."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`lifo`: a free worker takes the newest waiting request."""
 
-from __future__ import annotations
-
 from sim.model.limits.limit import TAKE_NEWEST, Limit, register
 
 

@@ -1,7 +1,5 @@
 """The base class of server-side limits, and their registry."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """`limit_req`: a leaky bucket for each key, or for each client."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.limits.leaky_bucket import REQUEST, LeakyBucket
 from sim.model.limits.limit import REFUSE, TAKE, Limit, register

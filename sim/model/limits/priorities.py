@@ -1,7 +1,5 @@
 """`priorities`: a free worker takes the waiting request with the highest priority, or interrupts others for it."""
 
-from __future__ import annotations
-
 from sim.core.parameters import Parameter
 from sim.model.limits.limit import Limit, register
 

@@ -1,7 +1,5 @@
 """Latency sampling for Netflix's adaptive concurrency limits, per request or averaged over a window."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.parameters import Parameter
 from sim.kernel.state.codes import CANCELLED

@@ -1,7 +1,5 @@
 """`token_bucket`: admits requests at a fixed rate, plus a burst."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`vegas`: estimates the queue length from the minimum latency seen, and keeps it within bounds."""
 
-from __future__ import annotations
-
 import math
 
 from sim.core.compiled.draws import uniform

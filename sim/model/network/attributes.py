@@ -3,8 +3,6 @@
 Graphs carry attributes for other purposes too, so a value that does not fit is never an error here.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """Read edge lists: lines such as `a b`, `a b 5ms` or `a b {'latency': '5ms'}`, or a table with a header."""
 
-from __future__ import annotations
-
 import ast
 import csv
 import re

@@ -4,8 +4,6 @@ Vertices are in natural counting order. Those that can hold machines have the at
 have it as their `rack`.
 """
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

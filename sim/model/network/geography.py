@@ -4,8 +4,6 @@ The constants of `BETWEEN_REGIONS` were fitted to 361 pairs of AWS and Google Cl
 and `latency_gcp` in vitorenesduarte/fantoch aea6e324): the median route factor, and its 5th and 95th percentiles.
 """
 
-from __future__ import annotations
-
 import csv
 import math
 import re

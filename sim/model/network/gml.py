@@ -1,7 +1,5 @@
 """Read GML as maps are published: with repeated or missing labels, undeclared parallel edges, and in any encoding."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -4,8 +4,6 @@ Edge attributes are the keys of a link (`latency: 1ms`, `bandwidth: 10Gbps` …)
 `rack`, `host` and `host_bandwidth`. `maps` reads labels and coordinates, and `other_tools` the names of other tools.
 """
 
-from __future__ import annotations
-
 import os
 import warnings
 from collections.abc import Iterator, Mapping

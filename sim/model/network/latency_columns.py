@@ -1,7 +1,5 @@
 """Find out which columns of a latency table hold the senders, the receivers and the latencies."""
 
-from __future__ import annotations
-
 import re
 from itertools import combinations
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Measured latencies between places. `latency_tables` reads them from a file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from sim.model.network.geography import plain_name

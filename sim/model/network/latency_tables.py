@@ -1,7 +1,5 @@
 """Read measured latencies from a table: a matrix with the senders in its first column, or one row for each pair."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path

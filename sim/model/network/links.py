@@ -1,7 +1,5 @@
 """The network: links between sites."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Literal
 

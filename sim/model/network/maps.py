@@ -1,8 +1,6 @@
 """Graphs with coordinates, in the conventions of the Internet Topology Zoo: vertices have `label`, `Latitude` and
 `Longitude`, and edges `LinkSpeedRaw` in bits per second."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any

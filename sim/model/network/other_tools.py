@@ -4,8 +4,6 @@
 later names with `host_`). Shadow also requires an edge from each vertex to itself.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Shortest-path routing tables of next hops (Dijkstra, Numerische Mathematik 1, 1959)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 import numpy as np

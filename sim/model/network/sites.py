@@ -1,7 +1,5 @@
 """What a scenario says about a site of the network, besides its links."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -1,7 +1,5 @@
 """Machines, and the processes that run on them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Divide the instances of a service among its regions."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from itertools import cycle, islice

@@ -4,8 +4,6 @@ It follows the filter `NodeResourcesFit` and the default score `PodTopologySprea
 real scheduler adds up weighted scores; here each rule only breaks the ties of the one before it.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The settings that protect a shared cache against stampedes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Call policies (balancing, timeouts, retries), and the outcomes of calls."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Connection settings: client transports, client-side health checks, and the connection limits of servers."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass

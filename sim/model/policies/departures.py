@@ -1,7 +1,5 @@
 """What a server does with a request whose caller has left: it has timed out, was cancelled, or has died."""
 
-from __future__ import annotations
-
 from typing import Literal, get_args
 
 CallerReaction = Literal["continue", "skip_queued", "stop"]

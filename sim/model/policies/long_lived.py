@@ -1,7 +1,5 @@
 """The settings of long-lived connections."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

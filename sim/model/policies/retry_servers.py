@@ -1,7 +1,5 @@
 """Which server a retry may go to."""
 
-from __future__ import annotations
-
 from sim.model.balancing import POLICIES
 
 

@@ -1,7 +1,5 @@
 """The resources of a model that cost money, and their prices. Billing never affects what is simulated."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Claims about a system's metrics, such as `shoppers.p99 < 400ms` or `p99 < 50% of no_cache`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Literal
 

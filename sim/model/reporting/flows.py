@@ -1,7 +1,5 @@
 """The flows of a model: the kinds of work that are counted, timed and judged apart from each other."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sim.core.names import Endpoint, FlowName

@@ -1,7 +1,5 @@
 """The activities among which a breakdown divides the time of a request."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 COMPUTING = "computing"

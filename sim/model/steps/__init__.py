@@ -4,8 +4,6 @@ into kernel instructions, and the kernel function that runs it.
 To add a kind, add a file, an entry in KINDS, and a branch in `run_task`, the kernel's dispatcher.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

@@ -7,8 +7,6 @@ The CPU work belongs to a separate task, the *batcher*, so that cancelling a req
 requests stay in their instance's list of resident tasks, where the batcher finds them by their program row.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`behaviour`: a handler written by the user as a SimPy generator."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from pydantic import Field

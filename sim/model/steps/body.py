@@ -1,7 +1,5 @@
 """The steps of a service with `buffering: false`, in which a worker receives a request or sends a response."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.model.reporting import waits

@@ -1,7 +1,5 @@
 """The step that uses a store with `per: region`: each instance runs the branch of its own region."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """A call with a shared cache in front (cache-aside): read the cache, call on a miss, and store the response."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import inf

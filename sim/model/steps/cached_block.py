@@ -4,8 +4,6 @@ The block reads the cache, runs its steps on a miss, and then stores the result,
 through a shared cache (`sim.model.steps.cached`). A failed read is a miss, and a failed write is ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass
 from math import inf

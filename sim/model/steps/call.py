@@ -1,7 +1,5 @@
 """`call`: a request to another service's endpoint."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """`choose`: one of several branches, by weight."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass

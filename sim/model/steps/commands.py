@@ -3,8 +3,6 @@
 It does nothing for other calls, and stores have it only in scenarios with a process.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.kernel.replication.replicas import replica_row_for_task

@@ -1,7 +1,5 @@
 """`cpu`: a burst of work on the instance's cores."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`crash`: a poisonous request kills its process, which restarts as after running out of memory."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any

@@ -6,8 +6,6 @@ access time plus the transfer time of its bytes, and with `sync` a flush as well
 write that bypasses the page cache. Operations served by the page cache need no step.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any, ClassVar

@@ -1,8 +1,6 @@
 """Random numbers for handler steps. Each draw is a function of the handler's random key, the step's position in the
 handler and the loop iteration."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import f8, i8, kernel, u8
 from sim.core.compiled.keys import step_key

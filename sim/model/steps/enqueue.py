@@ -1,8 +1,6 @@
 """The step in which a broker accepts a message. The publisher waits for confirmation
 (`sim.kernel.messaging.queues`)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.compiled.jit import i8, kernel, void

@@ -1,7 +1,5 @@
 """`fail`: the handler fails with a probability."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from pydantic import Field

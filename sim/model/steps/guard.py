@@ -6,8 +6,6 @@ issues no tokens, it accepts every write. A former holder's write after a newer 
 overwritten newer data. The highest token is on disk: it survives crashes and is shared by all instances of a service.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any

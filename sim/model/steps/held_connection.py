@@ -1,7 +1,5 @@
 """Hold a connection of the caller's pool, or a slot of its limit, for a whole transaction."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar

@@ -1,7 +1,5 @@
 """Custom steps, mainly for plugins: registered classes with one compiled hook and a state record per instance."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Annotated, Any, ClassVar

@@ -1,7 +1,5 @@
 """`io`: a wait that uses no CPU."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, ClassVar
 

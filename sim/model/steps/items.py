@@ -1,7 +1,5 @@
 """Costs for each item of a batch, and the number of items that reach each handler."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import chain

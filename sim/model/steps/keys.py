@@ -3,8 +3,6 @@
 Such a step runs in a branch of its own that starts with `UseKey`, so the handler keeps its key.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

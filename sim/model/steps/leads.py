@@ -5,8 +5,6 @@ leader holds a lock in a store, and its calls carry that lock's fencing token (`
 continues even if leadership is lost.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any

@@ -8,8 +8,6 @@ lock's fencing token (see `guard`).
 In a database, the same step is a transaction (`sim.model.steps.transaction`).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Generator, Iterable, Sequence
 from dataclasses import dataclass, replace

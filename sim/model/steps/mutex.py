@@ -3,8 +3,6 @@
 Waiters get the lock in order of arrival. A waiting request keeps its worker, but uses no CPU.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from dataclasses import dataclass, replace
 from typing import Annotated, Any, ClassVar

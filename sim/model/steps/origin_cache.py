@@ -1,7 +1,5 @@
 """The last step of a service with `origin` and `hits` whose instances start with an empty cache."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from sim.model.steps import choose

@@ -1,7 +1,5 @@
 """`parallel`: several branches at once; with `need` a race."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Annotated, Any, ClassVar

@@ -1,7 +1,5 @@
 """The step that runs one endpoint of a `sim.Process`, and the registry of such classes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ rows, and `defer` defers rows that belong elsewhere. Row 0 fails a handler or br
 Rows 2 to 6 end the I/O job of a task, a packet, the control plane, a replica and a broker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Protocol
 

@@ -4,8 +4,6 @@ Hits run in the kernel, as those of `sim.model.steps.cached` do. Only a miss tha
 stale response, and a background refresh, run in Python (`sim.engine.locks.cache_locks`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from math import inf

@@ -4,8 +4,6 @@ It is a call to the broker, with the policy that `calls` gives it. One that is r
 messages. Without confirmation, the publisher does not notice a lost message.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

@@ -3,8 +3,6 @@
 A response that is already on its way is still cached, so a purge can lose the race against a fetch.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.kernel.rpc.caches import drop_entry, find_entry

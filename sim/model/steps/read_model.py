@@ -7,8 +7,6 @@ model lacks the newest version of its key. The steps take no time.
 In the tables of `sim.kernel.rpc.versions`, a key's `log_index` is the version that the read model has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

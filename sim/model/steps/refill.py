@@ -10,8 +10,6 @@ before it is full. Only misses that succeed advance this. Without keys, the hit 
 - Contents have `EMPTY_AT_NS`, and then the reads of each cache since that time. The offset 0 stands for warm contents.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import NamedTuple

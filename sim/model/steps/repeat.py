@@ -1,7 +1,5 @@
 """`repeat`: the same steps several times."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass

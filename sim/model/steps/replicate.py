@@ -8,8 +8,6 @@ fails, although it may still be committed (etcd: ErrTimeout). Each member serves
 `sim.kernel.replication.log`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

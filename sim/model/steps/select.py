@@ -4,8 +4,6 @@ This is Go's `select` over sends: one of the ready cases is chosen at random. Wi
 case, which runs immediately if no channel is ready. With it, `else` is the case `<-time.After(timeout)`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Annotated
 

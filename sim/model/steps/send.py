@@ -4,8 +4,6 @@ The task blocks until the channel accepts the work (`sim.kernel.messaging.go_cha
 until the work is done, including any that the workers send on, like a reply channel or a WaitGroup's `Wait`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -4,8 +4,6 @@ The call's edge enters the callee's handler through a copy of its steps up to th
 original. Everything else about the endpoint, including its statistics, is shared with the other calls.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field, fields, replace
 from typing import Any, NamedTuple

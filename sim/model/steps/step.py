@@ -1,7 +1,5 @@
 """The base class of steps, and the interfaces through which analyses query them without knowing their kinds."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar, NamedTuple, Protocol

@@ -4,8 +4,6 @@ The transaction holds a connection through one call to the database's endpoint `
 commit. The database runs both sides (`sim.systems.stores.postgres.transactions`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar, Literal

@@ -1,7 +1,5 @@
 """Estimate the steady-state hit ratio of the caches in front of calls."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Average the CPU time and the residence time of endpoints whose callers state their own cost (`server_cpu`)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """The demand of connection churn on cores and local ports. It grows with the load, unlike other demands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Analyse the effects of connections: pinning to servers, connection limits, idle timeouts and DNS lookups."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -8,8 +8,6 @@ Two approximations, both tested against simulation, cover what is not processor 
 (`_ClosedQueueingNetwork.waiting_time_factor`), and CPU quotas (`_ClosedQueueingNetwork.quota_slack`).
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The demand on one station, and the flows of a model from which it is computed."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

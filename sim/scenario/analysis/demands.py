@@ -1,7 +1,5 @@
 """The demand for each station as `dsim explain` calculates it, in the form that results keep for their tables."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import NamedTuple

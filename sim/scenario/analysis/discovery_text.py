@@ -1,7 +1,5 @@
 """Describe service discovery in sentences: registries, stores and health checks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.names import strip_source_prefix

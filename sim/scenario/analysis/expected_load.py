@@ -1,7 +1,5 @@
 """The limits that runs do not measure. `select` computes their utilization from the demand that the analysis gives."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

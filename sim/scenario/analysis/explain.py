@@ -4,8 +4,6 @@ Sources: Denning & Buzen, "The Operational Analysis of Queueing Network Models",
 Lazowska, Zahorjan, Graham & Sevcik, Quantitative System Performance, 1984, chapters 3 and 5.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The result types of `explain`. Times are in seconds, rates per second; values are means unless stated otherwise."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass
 from typing import Any, Literal
 

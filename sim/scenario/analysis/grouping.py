@@ -4,8 +4,6 @@ A group is a service with everything that is first reached through it, or severa
 notebooks all use this rule.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

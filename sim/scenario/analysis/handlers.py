@@ -4,8 +4,6 @@ A step is weighted by how often it is reached, which is less often after a step 
 `parallel` count in full even if a join cancels them, which gives an upper bound and is noted.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Find the policies that have no effect in this system, each with the reason."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

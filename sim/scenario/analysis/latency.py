@@ -5,8 +5,6 @@ core or the instance's share of one. A call that fails by design is retried afte
 the balancing policy would at low load.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

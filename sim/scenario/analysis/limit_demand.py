@@ -1,7 +1,5 @@
 """The demand on the limits of servers and stores, and the table of all stations that no load balancer can relieve."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from itertools import product

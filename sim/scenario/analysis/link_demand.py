@@ -4,8 +4,6 @@ bandwidth, in both directions.
 Retransmissions, headers and acknowledgements are not counted, and of replication only that of queues.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Compute how the executions of each service are distributed over its instances."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """Compute which instances receive calls while all are healthy, given locality preferences and reserves."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The demand on mutexes, database locks and distributed locks: how long each request holds them exclusively."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

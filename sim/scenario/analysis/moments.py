@@ -3,8 +3,6 @@
 Every quantity is an array over the instances of a service, so that slower nodes and farther zones differ.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache

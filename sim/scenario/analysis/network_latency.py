@@ -1,7 +1,5 @@
 """Compute the latency, jitter and bandwidth of the paths between sites, without queueing."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

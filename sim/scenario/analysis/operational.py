@@ -1,7 +1,5 @@
 """Operational analysis of a model: demands, utilizations, bottleneck and saturation load, without simulating."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

@@ -3,8 +3,6 @@
 The terminal, notebooks, the page and JSON documents all take these sentences from here.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Say before a simulation which resources are overloaded even without faults, by operational analysis."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The locations of a service's instances, for the latency analysis."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Find the services whose work and calls the analysis cannot see, because they are written in Python."""
 
-from __future__ import annotations
-
 from sim.model import Model, Service
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.step import walk_steps

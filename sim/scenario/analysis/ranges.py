@@ -1,7 +1,5 @@
 """The load at which a variant saturates, across the unknowns of its scenario. Nothing is simulated."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The offered load of sources: mean and peak rates of open arrivals, and the mix of their targets."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Work out which share of a step's executions falls to each region, for the steps that use a store's copies."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.model import Model

@@ -4,8 +4,6 @@ In a topology, each switch splits the traffic evenly over its equally short next
 each *position*, a site together with a destination, so it does not grow with the number of paths.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

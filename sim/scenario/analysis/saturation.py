@@ -7,8 +7,6 @@ row for each k, as the sum of the k smallest is a concave function of y: kÂ·t âˆ
 channel can move load only within groups of instances (`steering`), these rows apply to each group.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,8 +1,6 @@
 """The text of `dsim explain`: sentences on the bottleneck and the saturation load, and on the effects that the analysis
 ignores."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

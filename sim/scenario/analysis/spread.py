@@ -7,8 +7,6 @@ join-the-shortest-of-d (Foss & Chernova, Queueing Systems 29, 1998; Bramson, Ann
 d = n is `least_outstanding`.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -6,8 +6,6 @@ law (Denning & Buzen, ACM Computing Surveys 10(3), 1978) gives the busy part of 
 demand, whatever the distributions and the service order.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 

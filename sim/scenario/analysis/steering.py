@@ -4,8 +4,6 @@ The balancing policy is only one part of that. Connections, subsets and localiti
 chooses, and whether it is asked at all.
 """
 
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

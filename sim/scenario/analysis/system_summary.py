@@ -1,7 +1,5 @@
 """The result types that describe a system as it was built. Times are in seconds, and rates per second."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Literal
 

@@ -1,7 +1,5 @@
 """Print the summary of a system as tables and sentences."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Print an explanation as sentences and tables."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 A run records the names of those that acted (`sim.core.timer_names`). The output and `dsim explain` look them up here.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

@@ -6,8 +6,6 @@ ACM Computing Surveys 10(3), 1978). Calls may be cyclic as long as each round le
 average.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 

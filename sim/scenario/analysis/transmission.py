@@ -5,8 +5,6 @@ Fairly shared links and interfaces carry a message at the same time, so the slow
 the time of a segment. A `first_come` link stores and forwards the whole message.
 """
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

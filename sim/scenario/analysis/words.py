@@ -1,7 +1,5 @@
 """Format names and schedules for sentences. Numbers are formatted by `sim.core.numbers`, and re-exported here."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby
 

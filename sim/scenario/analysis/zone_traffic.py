@@ -1,7 +1,5 @@
 """Estimate the data that requests send between zones, from their message sizes and the routing at low load."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Turn the arguments of the generated functions into scenario values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """The documents from which a `System` starts: a loaded scenario, a graph, or another document with changes."""
 
-from __future__ import annotations
-
 import os
 import re
 import warnings

@@ -1,7 +1,5 @@
 """`sim.System`: a scenario that is built by calls."""
 
-from __future__ import annotations
-
 import copy
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Resolve the step `cached`."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Resolve the steps of one caller: its calls, with their endpoints and policies."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Resolve the policy of each call from the layers that apply to it, by precedence."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

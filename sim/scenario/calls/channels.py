@@ -1,7 +1,5 @@
 """Resolve Go-style channels inside the instances of a service, and the workers that range over them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

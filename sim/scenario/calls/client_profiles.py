@@ -1,7 +1,5 @@
 """Find the profile whose call policy applies to a call: the narrowest one that is a client of the callee."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 

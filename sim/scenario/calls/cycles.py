@@ -6,8 +6,6 @@ Timeouts, full queues and crashes do not count: they happen under load, not by d
 the depth limit at run time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 from typing import Any

@@ -1,7 +1,5 @@
 """Resolve leader election for services with `leader_elected`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from sim.core.words import listed

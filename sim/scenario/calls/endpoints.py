@@ -1,7 +1,5 @@
 """The endpoints that services declare, and the references to them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sim.core.errors import InputProblem

@@ -1,7 +1,5 @@
 """Give the endpoints of a proxy the sizes of the endpoints that they call (`forwards_sizes`)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Literal

@@ -1,7 +1,5 @@
 """Resolve the kinds of job in each queue, and check that batches can run their steps."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import chain

@@ -1,7 +1,5 @@
 """Resolve the keys `by` and `table` of steps."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Check whether locality policies and reserve nodes have any effect."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.words import listed

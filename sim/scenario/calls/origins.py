@@ -1,7 +1,5 @@
 """Resolve the keys `origin` and `hits` of a service, which answers a known share of its requests itself."""
 
-from __future__ import annotations
-
 from sim.model.forms import StepScope
 from sim.model.forms.base import validate_form
 from sim.model.steps.call import CallForm

@@ -1,7 +1,5 @@
 """Add up the pools of the processes of an instance, for a call policy with `pool_per: process`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.model import CallPolicy, PluginChoice, Tcp

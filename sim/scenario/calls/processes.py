@@ -1,7 +1,5 @@
 """Resolve the steps that run the code of a `process`, and the calls that this code may make."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Resolve the `consume` key of services, and connect brokers to their consumers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Find how each cache with a given hit ratio refills after it has lost its entries."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

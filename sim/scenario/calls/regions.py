@@ -1,7 +1,5 @@
 """Resolve the steps that name a store with `per: region`, once for each region in which their service runs."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

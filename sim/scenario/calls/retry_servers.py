@@ -1,7 +1,5 @@
 """Which server a retry goes to, and the retries that have no server left to try."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.model import CallPolicy, Model

@@ -1,7 +1,5 @@
 """Resolve the key `server_cpu` of calls, and check that each callee has one CPU time that it can replace."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 

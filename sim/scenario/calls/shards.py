@@ -1,7 +1,5 @@
 """Resolve the steps that name a sharded service or store, once for each shard."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, cast

@@ -1,7 +1,5 @@
 """Find where the policy keys of a call are written, in the blocks that `CallPolicyResolver` has merged for it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from sim.core.errors import Location

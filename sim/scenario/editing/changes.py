@@ -1,7 +1,5 @@
 """Compare two scenarios or variants key by key, as they are written."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass

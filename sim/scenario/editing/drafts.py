@@ -1,7 +1,5 @@
 """Edit a variant as it appears after merging, and write each change where it belongs in the text."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Change values in the text of a scenario file, keeping its comments and layout."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

@@ -4,8 +4,6 @@ The readers record each non-canonical spelling that they accept. The same text m
 places, so a change is kept only if the file still gives the same scenario.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace

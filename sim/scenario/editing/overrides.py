@@ -1,7 +1,5 @@
 """Rewrite overrides for the command line, which merges mappings, and for editors, which only assign values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 
 from sim.core.overrides import MERGE, from_option, split_override, to_option

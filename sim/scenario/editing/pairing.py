@@ -1,7 +1,5 @@
 """Combine two versions of a scenario into one scenario with two variants, which get the same requests."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 

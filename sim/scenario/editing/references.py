@@ -1,7 +1,5 @@
 """Rename a part of a scenario together with the references to it, in all variants."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

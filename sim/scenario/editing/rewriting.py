@@ -4,8 +4,6 @@ Each pass corrects the first difference and parses the text again. So if a chang
 aliases, later passes restore their values.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Latencies between zones from `network.matrix` and `network.locations`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 from itertools import permutations, product

@@ -3,8 +3,6 @@
 So no link is faster than a nearer one merely because it omits a key.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Notes on `network.matrix`: how its table was read, and which of the scenario's places it lacks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 from difflib import get_close_matches

@@ -1,7 +1,5 @@
 """Resolve a network of zones and racks into sites and the links between them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from itertools import product

@@ -1,7 +1,5 @@
 """Create the nodes of each group, and place the instances of services on them."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence

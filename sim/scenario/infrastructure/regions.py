@@ -1,7 +1,5 @@
 """Decide in which region and zone each instance runs, for services and stores that are placed by region."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """Validate the use of disks, memory and clocks by services against what their nodes have."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sim.core.units import format_size

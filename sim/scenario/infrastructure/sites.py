@@ -1,7 +1,5 @@
 """The locations of nodes and clients, and the network between them: zones and racks, or the vertices of a graph."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from itertools import chain, cycle, islice

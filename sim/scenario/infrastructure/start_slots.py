@@ -3,8 +3,6 @@
 A node gets as many slots as the scheduler could ever fill there, so that the plan never decides where a pod runs.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Let the pairs of zones of two regions share the bandwidth between these regions, which is called a *trunk*."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ A store that several regions call runs in the first of them. Any other part stay
 reaches it, but it is as near to everything as the parts that it exchanges messages with.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace

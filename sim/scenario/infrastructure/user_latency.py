@@ -1,7 +1,5 @@
 """Give the clients of each traffic class with `latency` a site of their own, at that distance from where they are."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Resolve a network that is a graph: assign vertices to nodes, and check that every caller can reach its callees."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from itertools import cycle, islice
 

@@ -1,7 +1,5 @@
 """Read the built-in profiles, and find a profile by its name."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import cache

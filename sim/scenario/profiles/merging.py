@@ -4,8 +4,6 @@ This happens after variants and overrides, so these may select another profile. 
 profile. A profile's `client` is not merged here: it is the lowest layer of `CallPolicyResolver`.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.model.forms import unknown

@@ -1,7 +1,5 @@
 """Note the values that dsim can simulate, but that the real product would refuse."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress

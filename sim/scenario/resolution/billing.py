@@ -1,7 +1,5 @@
 """Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

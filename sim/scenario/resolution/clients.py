@@ -1,7 +1,5 @@
 """Check the traffic classes that have tenants or long-lived connections."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the services through which long-lived connections pass: any proxies, and then the backend."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

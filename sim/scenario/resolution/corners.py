@@ -1,7 +1,5 @@
 """Resolve a variant with some of its uncertain values (`unknowns`) set to their pessimistic or optimistic extremes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

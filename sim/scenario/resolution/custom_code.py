@@ -1,7 +1,5 @@
 """Detect users' code, so that no note claims to know what it does."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from sim.model import Model

@@ -1,7 +1,5 @@
 """Prepare the stores that hold data for the commands of processes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any

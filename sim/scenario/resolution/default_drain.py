@@ -1,7 +1,5 @@
 """Lengthen the default `run.drain` for slow work, so that the end of a run does not turn it into failures."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection
 from dataclasses import replace

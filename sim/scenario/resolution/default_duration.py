@@ -4,8 +4,6 @@ Only the file decides the duration, not the overrides. So all variants, the poin
 cover the same time.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Give a group of nodes that omits `count` or `cores` as many as the rest of the scenario needs."""
 
-from __future__ import annotations
-
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.sections.machines import MAX_NODES, PoolForm
 from sim.scenario.sections.processors import core_limit

@@ -1,7 +1,5 @@
 """Give each version of a service that names no scheduler the default for the steps that it can run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 

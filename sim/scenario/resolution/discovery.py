@@ -1,7 +1,5 @@
 """Decide which registries a scenario runs, and which of them lists each service."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Check a scenario's effects, outboxes and rules, and prepare its stores for the commits that they get."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial

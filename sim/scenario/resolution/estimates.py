@@ -1,7 +1,5 @@
 """Label the results that rest on estimated latencies, and give them the range that the estimates allow."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from sim.model import Model, Network

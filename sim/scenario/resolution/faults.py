@@ -1,7 +1,5 @@
 """Resolve `failures` and `chaos` into injected faults with their times and targets."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,6 @@
 """Note the fields of requests that no process takes."""
 
-from __future__ import annotations
-
+from annotationlib import Format
 from collections.abc import Sequence
 from inspect import Parameter, signature
 
@@ -32,4 +31,5 @@ def _parameters_of_processes(services: Sequence[Service]) -> list[Parameter]:
     steps = (step for steps in handlers_of(services).values() for step in walk_steps(steps))
     coroutines = {(step.process.name, step.endpoint) for step in steps if isinstance(step, RunProcess)}
     methods = (getattr(PROCESSES[kind].user_class, name) for kind, name in coroutines if name != BACKGROUND)
-    return [parameter for method in methods for parameter in signature(method).parameters.values()]
+    signatures = (signature(method, annotation_format=Format.STRING) for method in methods)
+    return [parameter for one in signatures for parameter in one.parameters.values()]

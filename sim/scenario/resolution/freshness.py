@@ -1,7 +1,5 @@
 """Check named keys and the steps `read_model` and `purge` against the rest of the scenario."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.words import listed

@@ -1,7 +1,5 @@
 """Warnings about the files from which a scenario's load and outages come."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.long_durations import format_rounded_duration

@@ -3,8 +3,6 @@
 Only then do services need further slots on their other nodes (`sim.scenario.infrastructure.start_slots`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import inf
 

@@ -1,7 +1,5 @@
 """Put the parts of a service or store in its place: its shards, or its copies in the regions."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 
 from sim.scenario.sections.document import ScenarioForm

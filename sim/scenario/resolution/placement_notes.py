@@ -1,7 +1,5 @@
 """The notes on parts that dsim has placed, on those which no outage reaches, and on overbooked nodes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Resolve the `run` section: duration, warm-up and time windows, with their defaults and checks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from sim.core.traffic import Arrivals, Closed, Diurnal, Steps, Trace

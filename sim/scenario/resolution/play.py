@@ -4,8 +4,6 @@ Keys are as for `--set`, and ranges as for `dsim sweep`. The section does not af
 validated when the file is loaded, so that an invalid end of a range is not first discovered in a demonstration.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest

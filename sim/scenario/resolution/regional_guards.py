@@ -3,8 +3,6 @@
 Each copy numbers its own tokens. The resource would compare them all the same, and blame expired leases for the result.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 

@@ -1,7 +1,5 @@
 """Work out the regions of each autoscaler that has `per: region`, and how many instances or nodes each starts with."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import cycle, islice
 

@@ -4,8 +4,6 @@ The copies are ordinary stores, so a kind of store needs no code for this. `sim.
 caller its copy.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 

@@ -1,7 +1,5 @@
 """Report a mistake once if many links or vertices of a graph have it, as those of a generated graph do."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Hashable, Iterable
 

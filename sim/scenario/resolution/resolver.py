@@ -1,7 +1,5 @@
 """Resolve the validated form of one variant into a `Model`: check names, apply defaults and place instances."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

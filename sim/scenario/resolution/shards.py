@@ -1,7 +1,5 @@
 """Replace each sharded service or store by its shards, and add what routes requests to them and moves their data."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

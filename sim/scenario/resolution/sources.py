@@ -1,7 +1,5 @@
 """Resolve a traffic class into a `Source`: its targets, its location and its call policy."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Index the users of all stores in one pass, so that resolving a store does not search every service."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 

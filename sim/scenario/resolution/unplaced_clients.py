@@ -3,8 +3,6 @@
 This concerns the faults that name such clients, and those with an open end, which stands for all nodes and clients.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

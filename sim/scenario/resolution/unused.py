@@ -3,8 +3,6 @@
 Each message completes "No effect, since …"; what follows the semicolon is advice.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 

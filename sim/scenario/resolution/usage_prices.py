@@ -1,7 +1,5 @@
 """Resolve the prices of requests, traffic, egress and storage, and name those that are missing."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 
 from sim.model import CallPolicy, Model

@@ -1,7 +1,5 @@
 """Find the endpoints that can run, so that the others do not influence any default."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ Unreadable parts are replaced by an example, or removed if there is none, and th
 in one service does not hide an unknown endpoint in another, and removed parts are not reported as missing.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Resolve the new versions of services that rollouts release: their behaviour, and the placement of their instances."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace

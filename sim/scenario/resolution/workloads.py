@@ -1,7 +1,5 @@
 """Resolve the `workload` of traffic classes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The blocks of a scenario from which the policy of a call was merged."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The section `design`: exceptions to the rule of which keys are design choices and which are facts."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from sim.model.forms import Form, MistakeError, show

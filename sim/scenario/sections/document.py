@@ -1,7 +1,5 @@
 """The schema of a scenario file: its sections, keys, defaults and shorthands."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, Literal
 

@@ -1,7 +1,5 @@
 """The scenario section `effects`: the rules for the business effects of each request."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from sim.kernel.state.effect_tables import MAX_GROUPS

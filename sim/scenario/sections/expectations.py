@@ -7,8 +7,6 @@ expect:
   - {variant: two_zones, that: shoppers.p99 < 50% of one_zone, after: 70s}
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The syntax of the steps `scatter` and `broadcast`."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Iterator
 from typing import Annotated, Any

@@ -1,7 +1,5 @@
 """The scenario keys `network.locations` and `network.matrix`."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any
 

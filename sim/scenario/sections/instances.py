@@ -1,7 +1,5 @@
 """The key `instances` of a service: a number, or a number for each region."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any
 

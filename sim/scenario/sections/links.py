@@ -1,7 +1,5 @@
 """The scenario keys of a network link."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import Annotated, Any, ClassVar, Literal

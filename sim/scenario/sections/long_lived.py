@@ -1,7 +1,5 @@
 """The key `long_lived` of a traffic class."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 from sim.core.parameters import Parameter

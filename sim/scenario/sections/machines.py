@@ -1,7 +1,5 @@
 """The scenario sections `nodes` and `network`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated, Any

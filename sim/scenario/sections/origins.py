@@ -1,7 +1,5 @@
 """The section `origins:`: how each value of a fitted scenario was obtained. It changes nothing that is simulated."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The section `prices:`: amounts per node, core, GB and request."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import partial

@@ -1,7 +1,5 @@
 """Read and resolve the service keys `cores` and `scheduler`: its CPU allocation, and how its threads share it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The names of the built-in profiles, and the key `profile` that selects one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

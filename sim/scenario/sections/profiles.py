@@ -1,7 +1,5 @@
 """The scenario section `profiles`, whose entries have the same form as the files of the built-in profiles."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated
 

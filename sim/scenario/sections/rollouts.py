@@ -1,7 +1,5 @@
 """The scenario section `rollouts`: new versions of services, and how they are released."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Annotated, Any, NamedTuple, cast

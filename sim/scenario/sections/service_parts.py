@@ -1,7 +1,5 @@
 """The forms and field types of the values inside a service: endpoints, concurrency, consumers, channels and probes."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from itertools import pairwise
 from typing import Annotated, Any, NamedTuple

@@ -1,7 +1,5 @@
 """Name the keys that are lost when a dotted key replaces a mapping."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from sim.core.words import listed, truncate_names

@@ -4,8 +4,6 @@ In a variant, such a key merges a mapping into the entry. Any other dotted key n
 replaces it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 

@@ -5,8 +5,6 @@ list. Every value keeps the file and the line that it was written in. An include
 are relative to the file that contains them.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace

@@ -4,8 +4,6 @@ A variant with `limit: {codel: {}}` replaces the file's `fixed` limit and does n
 whatever conflicts with it: another kind with its settings, or keys that exclude a given one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Set
 from functools import cache
 from types import UnionType

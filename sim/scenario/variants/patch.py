@@ -1,7 +1,5 @@
 """Apply variants and overrides as JSON merge patches (RFC 7396), and report patches that would do nothing."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress

@@ -5,8 +5,6 @@ have about ten points, round ones if possible. Integer ends give integer points;
 (`play:`) have more points, all round.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass

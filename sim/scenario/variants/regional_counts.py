@@ -1,7 +1,5 @@
 """Keep a service in its regions when a variant or an override gives it a plain number of instances."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 

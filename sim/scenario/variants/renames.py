@@ -4,8 +4,6 @@ Old names are read like the current ones, with a note; `dsim upgrade` rewrites t
 since files live long.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ A patch has the keys of what it changes; none is required, and null deletes. Lis
 items are not patches.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.model.forms.schemas import choices_schema

@@ -1,7 +1,5 @@
 """Let the name of a shard (`db-s3`) or of a region's copy (`db-eu`) stand for the entry of its service or store."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

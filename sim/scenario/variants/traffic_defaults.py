@@ -1,7 +1,5 @@
 """Give each traffic class the keys under `defaults.traffic`."""
 
-from __future__ import annotations
-
 from sim.scenario.sections.traffic import OWN_KEYS
 from sim.scenario.variants.kinds import scenario_node
 from sim.scenario.variants.patch import PatchProblems, apply_merge_patch, canonicalize_keys

@@ -5,8 +5,6 @@ fitted file may have hundreds of entries; the values are checked when a corner i
 (`sim.scenario.resolution.corners`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal

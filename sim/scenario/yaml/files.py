@@ -1,7 +1,5 @@
 """Read the text of a scenario file, with a helpful message if that fails."""
 
-from __future__ import annotations
-
 import difflib
 import os
 import re

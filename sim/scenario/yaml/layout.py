@@ -1,7 +1,5 @@
 """Edit hand-written YAML text in place: replace scalars and insert entries, leaving every other character unchanged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 

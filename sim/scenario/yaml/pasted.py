@@ -4,8 +4,6 @@ Markdown fences, no-break and zero-width spaces, tabs after a colon and typograp
 Line numbers and the text inside values are preserved.
 """
 
-from __future__ import annotations
-
 import re
 
 from sim.core.errors import ScenarioErrors

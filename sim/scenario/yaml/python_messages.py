@@ -1,7 +1,5 @@
 """Word the errors of a scenario that was given as Python values, which has no lines and no YAML."""
 
-from __future__ import annotations
-
 import keyword
 import re
 

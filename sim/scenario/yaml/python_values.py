@@ -1,7 +1,5 @@
 """Convert Python values to what a scenario file would hold. All public functions use this one conversion."""
 
-from __future__ import annotations
-
 import math
 import os
 import sys

@@ -4,8 +4,6 @@ The tree is built from the parser's events, not by a loader. So tags construct n
 1.2), an alias counts with its expanded size, and reading stops at the first event that is nested too deeply.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Keep the spelling of numbers in the initial data of stores that hold strings, where `1.10` is not `1.1`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Any

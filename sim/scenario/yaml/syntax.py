@@ -4,8 +4,6 @@ libyaml is thirty times as fast as PyYAML's own parser, which has better error m
 constructs. Text with any of those, or with an error, goes to the slower parser.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """The parsed form of a scenario file: mappings and lists that record where each key was written."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any

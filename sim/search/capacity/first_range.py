@@ -3,8 +3,6 @@
 The search itself ignores these runs, so they affect only interim and partial answers.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping
 

@@ -4,8 +4,6 @@
 shares are estimated far more precisely than the quantiles themselves, and change smoothly with the load.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass

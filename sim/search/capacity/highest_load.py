@@ -1,7 +1,5 @@
 """Capacity search (`dsim capacity`): find the highest load at which a claim holds."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -4,8 +4,6 @@ The claim is assumed to hold from some value on, so the search bisects the range
 The value found is then confirmed on fresh runs; if that fails, the search continues upwards.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field, replace

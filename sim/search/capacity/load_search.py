@@ -5,8 +5,6 @@ result is precise enough. So it finds the first load at which the claim fails, e
 one.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The figures of the search for the highest load, if some of its goals are judged in the long run."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The results of a capacity search: the loads that were tried, and the capacity of each variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

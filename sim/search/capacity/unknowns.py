@@ -1,8 +1,6 @@
 """The range of a variant's capacity across its uncertain parameters, and limits on the simulation work of finding
 it."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 

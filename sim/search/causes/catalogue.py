@@ -1,7 +1,5 @@
 """Read the catalogue of standard remedies (`remedies.toml`), and admit changes to it."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Iterator, Mapping, Sequence

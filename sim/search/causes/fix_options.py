@@ -1,7 +1,5 @@
 """List the remedies that are worth a trial, with their values, in the order in which to try them."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

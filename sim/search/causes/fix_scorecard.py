@@ -1,7 +1,5 @@
 """Treat a fix as an ordinary variant: its scorecard, the harm that remains, its cost and the scenario's claims."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Word the fixes and their table. Every figure is measured on the runs that the table names."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from statistics import fmean

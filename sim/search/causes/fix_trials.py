@@ -1,7 +1,5 @@
 """Measure a fix: the harm that it leaves in a trial, and its verdict on the runs that its table shows."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Choose the fixes: try the options, and keep those that reduce the harm, win on the scorecard and do the same work."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace

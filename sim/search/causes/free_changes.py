@@ -1,7 +1,5 @@
 """The remedies that only share the existing machines differently: placement, CPU shares and limits, and caps."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """The remedies at the holder of a full resource: they free it, and so come before a larger one."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

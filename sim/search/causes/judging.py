@@ -1,7 +1,5 @@
 """Judge a change of the design by its scorecard, for `Fix` and for `lint`."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from statistics import fmean

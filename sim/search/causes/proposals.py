@@ -1,7 +1,5 @@
 """The remedies that follow from an observation alone. Each function yields its values, the mildest first."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from typing import Any

@@ -1,7 +1,5 @@
 """Say what each rerun changed, and what was measured then."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from statistics import fmean
 

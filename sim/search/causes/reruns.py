@@ -1,7 +1,5 @@
 """Simulate a variant again with some resources relaxed, on the same random numbers, and measure the harm."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

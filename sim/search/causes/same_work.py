@@ -4,8 +4,6 @@ Totals would mislead, since a fix may rightly remove retries, redeliveries or re
 caused. So each handler's rate of jobs and writes before the change predicts how many there should be after it.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

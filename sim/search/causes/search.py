@@ -5,8 +5,6 @@ accounting of that rerun. One that does not help alone is tried again with the f
 two causes can hide each other.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Generator, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field

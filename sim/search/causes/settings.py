@@ -1,7 +1,5 @@
 """Find the settings whose keys declare a kind (`sim.core.tuning`), and keep changes within their ranges."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

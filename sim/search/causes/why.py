@@ -1,7 +1,5 @@
 """`sim.why`: rerun each harmed variant with changes, and state what each change did."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor
 from dataclasses import replace

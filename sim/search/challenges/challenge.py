@@ -1,7 +1,5 @@
 """`sim.challenge`: a design exercise that can be started, hinted at and graded."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Callable

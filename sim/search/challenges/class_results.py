@@ -1,7 +1,5 @@
 """Grade a folder of solutions, and write the grades as a CSV file that is safe to open in a spreadsheet."""
 
-from __future__ import annotations
-
 import csv
 import io
 import os

@@ -1,7 +1,5 @@
 """Limit the events of the control plane, such as health checks. They run in Python, outside the kernel's count."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import count
 

@@ -1,7 +1,5 @@
 """Where the course's files are: inside the package in a wheel, and beside it in a checkout."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

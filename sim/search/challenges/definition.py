@@ -1,7 +1,5 @@
 """Read a challenge: a scenario, the keys that may change, a goal, a budget, and the faults to withstand."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import nullcontext

@@ -1,7 +1,5 @@
 """Grade a solution: simulate it on fresh seeds, without faults and under each fault of its challenge."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """The code of a lab: a `sim.Process` called `Node`, which the lab's scenario names as `process: node`."""
 
-from __future__ import annotations
-
 import ast
 import linecache
 import sys

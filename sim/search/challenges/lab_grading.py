@@ -3,8 +3,6 @@
 That process is no sandbox: it has the rights of the user.
 """
 
-from __future__ import annotations
-
 import faulthandler
 import json
 import os

@@ -1,7 +1,5 @@
 """The first test of a lab: a search for a counterexample. Its budget counts work, not time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from sim.core.shell import join_command

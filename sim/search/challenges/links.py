@@ -1,7 +1,5 @@
 """Challenges and their solutions as links to a site that `dsim site` wrote."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from pathlib import Path

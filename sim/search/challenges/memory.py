@@ -1,7 +1,5 @@
 """Stop a grading that takes too much memory. This needs Linux; elsewhere only the limits on sizes and events apply."""
 
-from __future__ import annotations
-
 import mmap
 from contextlib import suppress
 from pathlib import Path

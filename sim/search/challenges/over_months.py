@@ -1,7 +1,5 @@
 """The part of a challenge's goal that is an error budget, and so is judged over months of random faults."""
 
-from __future__ import annotations
-
 from sim.answer.budget.causes import main_causes
 from sim.answer.budget.wording import downtime_text, period_text
 from sim.experiment.long_run.budget import LongRun, Subject

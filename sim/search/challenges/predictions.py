@@ -1,7 +1,5 @@
 """`sim.check_prediction`: compare a predicted value of a metric with the simulated one."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from datetime import timedelta

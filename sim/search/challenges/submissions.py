@@ -1,7 +1,5 @@
 """Load a solution to a challenge as untrusted text, after checking that it changes only what the challenge allows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

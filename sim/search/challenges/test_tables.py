@@ -1,7 +1,5 @@
 """The tables of `dsim run` for a failed test of a challenge."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace

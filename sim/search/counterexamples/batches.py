@@ -1,7 +1,5 @@
 """Run the jobs of a search here, on other cores or on a cluster. The results are the same everywhere."""
 
-from __future__ import annotations
-
 import pickle
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence

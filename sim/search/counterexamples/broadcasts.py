@@ -4,8 +4,6 @@ If that recipient is late, a quorum still answers, but each time another one. In
 several broadcasts in a row.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from random import Random

@@ -1,7 +1,5 @@
 """One search: pilot runs, then hostile runs in generations, until a violation is confirmed and shrunk."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 

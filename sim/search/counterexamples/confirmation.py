@@ -4,8 +4,6 @@ The runs of the search end early. A violation must recur with the workload's own
 longer timeout of the scenario. One long wait would not do: a message may be delivered late, and its effect expire.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import replace

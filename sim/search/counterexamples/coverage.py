@@ -4,7 +4,6 @@ A trace function would slow down the whole simulator. So the user's functions ar
 a probe at the start of each basic block, and run that code only during the search.
 """
 
-from __future__ import annotations
 import __future__
 
 import ast

@@ -1,7 +1,5 @@
 """Choose the next runs from what the earlier ones have shown: time scales, and rare blocks and messages."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Hashable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The faults of a plan, each as an entry of `failures`, as what that entry resolves to, and in words."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Inject faults into a running simulation at exactly the times at which a scenario with those faults would."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Apply a fault schedule to a running simulation: watch its steps and messages, and add faults and operations."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Collection, Hashable, Sequence
 from functools import partial

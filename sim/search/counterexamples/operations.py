@@ -1,7 +1,5 @@
 """Send the operations of a fault schedule, as the scenario's own clients could have sent them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from random import Random
 

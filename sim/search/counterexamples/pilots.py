@@ -1,7 +1,5 @@
 """The first runs of a search. They have no faults, and show when the system serves and what its runs cost."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cached_property
 from statistics import median

@@ -1,7 +1,5 @@
 """A plan of faults and operations. It is only a set of overrides of the scenario, so a command line can replay it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The result of a search for a counterexample."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Change the times of a plan: let two operations overlap, or shorten its waits."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Sequence
 from itertools import pairwise

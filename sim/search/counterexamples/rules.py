@@ -1,7 +1,5 @@
 """Draw the rules of one run. It has few kinds of fault, so that those occur often and undisturbed."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from random import Random
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Divide the work among classes of runs. Each class gets a fixed share of it, so expensive runs are rare."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Run and count the trials of one search."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 
 from sim.core.errors import DsimError

@@ -1,7 +1,5 @@
 """The fault schedule of one run: the rules by which the nemesis injects faults and sends operations."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable
 from typing import NamedTuple
 

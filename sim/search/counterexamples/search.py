@@ -1,7 +1,5 @@
 """`sim.break_`, and the checks of its arguments."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Sequence

@@ -1,7 +1,5 @@
 """Shrink a trial by delta debugging, and by moving its operations, as long as it violates the same guarantee."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from itertools import pairwise, permutations, zip_longest

@@ -3,8 +3,6 @@
 A timeout is a setting that is declared with `tuning=LEASE` (`sim.core.tuning`), so a new store needs no entry here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import NamedTuple
 

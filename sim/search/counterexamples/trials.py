@@ -1,7 +1,5 @@
 """Run one plan, and keep only what the search needs."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

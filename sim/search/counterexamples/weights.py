@@ -5,8 +5,6 @@ of work. Lengths and delays are multiples of the run's time scale. After a chang
 with several seeds. Do not add a weight that helps to find only one bug.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from random import Random

@@ -1,7 +1,5 @@
 """`sim.advise`: find the cheapest design that meets a claim, and confirm it on runs that the search did not use."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import suppress

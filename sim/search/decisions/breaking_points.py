@@ -1,7 +1,5 @@
 """The result of `sim.break_` for a metric, and the sentences that state it."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Collection, Mapping, Sequence

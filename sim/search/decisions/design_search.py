@@ -4,8 +4,6 @@ It assumes that a design fails if it has no more capacity in any variable than o
 prove that its result is the cheapest; `benchmarks/advise.py` compares it with exhaustive sweeps.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

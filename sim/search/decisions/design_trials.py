@@ -4,8 +4,6 @@ If the runs see too few faults, each design that they do not refute also gets on
 about availability.
 """
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Sequence

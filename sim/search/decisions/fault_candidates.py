@@ -1,7 +1,5 @@
 """Choose the disturbances that `dsim break` screens, and make a harmful one smaller."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Generator, Iterable, Iterator, Sequence
 from dataclasses import replace

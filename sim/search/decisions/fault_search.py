@@ -4,8 +4,6 @@ The search screens every disturbance at its strongest with one run, tries pairs 
 minimizes the harmful ones on the same requests, and confirms each on runs with a new seed.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -1,7 +1,5 @@
 """Inject disturbances into a scenario, and judge each run: does the claim hold, and does the system recover?"""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

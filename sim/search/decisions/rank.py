@@ -4,8 +4,6 @@ Morris screening (SALib) varies all numbers together and picks the candidates. E
 on fresh requests, which gives its effect at the file's values with a confidence interval.
 """
 
-from __future__ import annotations
-
 import math
 import re
 import warnings

@@ -1,7 +1,5 @@
 """The result of `sim.rank`, and the sentences that state it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Read the `--vary` options of `dsim advise`: the keys that a search may change, and their values."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

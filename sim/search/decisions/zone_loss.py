@@ -4,8 +4,6 @@ Two instances in three zones may both lie outside the zone that a fault names, w
 there. Fewer instances would then pass where more fail, and the winner would not survive the loss of another zone.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.core.numbers import format_configured_duration

@@ -1,7 +1,5 @@
 """The unmeasured assumptions behind a lint finding, taken from the sections `origins:` and `unknowns:`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.words import listed, truncate_names

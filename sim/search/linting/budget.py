@@ -1,7 +1,5 @@
 """How much `dsim lint` may simulate: an amount of work, which is the same on every machine, or a wall time."""
 
-from __future__ import annotations
-
 import math
 import time
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Turn a confirmed cause into a lint suspicion, so that lint covers every mechanism of the accounting."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from statistics import fmean
 from typing import NamedTuple

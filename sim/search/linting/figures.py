@@ -1,7 +1,5 @@
 """The metrics by which lint trials are judged. `dsim run` shows each of them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """`sim.lint`: test suspected problems of a scenario by simulation, within a budget, and rank the confirmed ones."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor

@@ -1,7 +1,5 @@
 """Confirm a suspected weakness by simulating the same requests unmodified, under a stress test, and with a fix."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence

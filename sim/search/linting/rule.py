@@ -1,8 +1,6 @@
 """The parts of a `dsim lint` rule: a suspected weakness, the stress tests (trials) that may confirm it, and the fixes
 that may remove it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum

@@ -1,7 +1,5 @@
 """The steps of a scenario as lint rules see them: how often each one runs, and where the file defines it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -1,8 +1,6 @@
 """Collect and order the weaknesses that lint rules suspect, and build the commands that reproduce them. Nothing is
 simulated."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Build lint trials as scenario overrides, so that `dsim run --set` can reproduce each one."""
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 

@@ -1,7 +1,5 @@
 """Which claims of a search need a long run, and what its runs can say about them without one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 

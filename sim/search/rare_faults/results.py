@@ -1,7 +1,5 @@
 """The results of a trial, with or without a long-run estimate."""
 
-from __future__ import annotations
-
 from copy import copy
 
 from sim.experiment.long_run.budget import LongRun

@@ -1,7 +1,5 @@
 """What the clients of all stores share."""
 
-from __future__ import annotations
-
 from collections.abc import Awaitable, Callable
 from functools import lru_cache
 from typing import Any, Final, NamedTuple, Protocol

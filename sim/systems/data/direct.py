@@ -1,7 +1,5 @@
 """Use a store's client without a process: for `KeyValue` on a store, plain calls, initial data and invariants."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Generator, Hashable, Iterable, Sequence
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Load the declared `data` into the stores, before the first request or fault."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Never

@@ -3,8 +3,6 @@
 At the store's endpoints for reads and writes, a key maps to any value. Other names are the client's own commands.
 """
 
-from __future__ import annotations
-
 from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import closing
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """The producer of Kafka, RabbitMQ and SQS. Consumers are in `sim.engine.processes.deliveries`."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.errors import DsimError

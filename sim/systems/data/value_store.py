@@ -1,7 +1,5 @@
 """The base class of stores that keep a value for each key, and what shared code derives from their declarations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, ClassVar, NamedTuple
 

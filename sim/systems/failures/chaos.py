@@ -7,8 +7,6 @@ only ordinary faults, which can be listed, saved as entries of `failures` and re
 The kind, target and duration of fault number n depend only on the seed and n; so do the intervals between faults.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Annotated, Any, NamedTuple
 

@@ -3,8 +3,6 @@
 The timeouts of call policies and of built-in stores follow only the constant drift of a node's `clock`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any, ClassVar
 

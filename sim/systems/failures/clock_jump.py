@@ -6,8 +6,6 @@ wall clock sees the jump: behaviours (through `request.clock.wall()`), and the s
 `redlock`, whose leases and keys expire by the wall clock.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

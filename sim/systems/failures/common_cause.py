@@ -13,8 +13,6 @@ independently, so a cause may hit a component that is already down; a component 
 + (1 − β) mttr) · mtbf / (mtbf + β mttr) of the time, in which mtbf and mttr stand for their means.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Whether a fault that takes speed or CPU time away finds any work at its target."""
 
-from __future__ import annotations
-
 from sim.model import Fault, ReplicatedLog, Service
 from sim.model.steps.enqueue import Enqueue
 from sim.systems.failures.system import FaultTargetIndex

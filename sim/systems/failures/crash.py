@@ -5,8 +5,6 @@ Secure Distributed Programming, 2011, section 2.2). A restarted process is ready
 service specifies how it starts.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

@@ -6,8 +6,6 @@ that needed the connection then fails as `unavailable`. Only the `tcp` transport
 cached.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 

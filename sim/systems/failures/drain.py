@@ -5,8 +5,6 @@ retries every 5 s while a disruption budget forbids it, and polls once a second 
 rule is that of `pkg/registry/core/pod/storage/eviction.go`, with the policy `IfHealthyBudget`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar

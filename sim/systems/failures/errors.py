@@ -5,8 +5,6 @@ balancer that prefers idle servers sends it more than its share. It still accept
 so only health checks and probes that call an endpoint notice it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any

@@ -4,8 +4,6 @@ The endpoints are nodes, and the clients of sources, wherever they are. Messages
 network and are not affected.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass

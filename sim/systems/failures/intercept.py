@@ -1,7 +1,5 @@
 """`intercept`: one message or reply of a `sim.Process` is held, dropped or repeated."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import Any
 

@@ -4,8 +4,6 @@ A fail-slow network (Gunawi et al., Fail-Slow at Scale, FAST 2018): a detour, a 
 message gets its own random extra delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ peer-to-peer or serverless registry has no leader, nor does a cluster during an 
 the results say so.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 

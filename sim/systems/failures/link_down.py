@@ -5,8 +5,6 @@ routing converges, RFC 2328, but everywhere at the same time: after `network.con
 networks, or if no path remains, messages are lost. So are messages in flight on the link.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ Gunawi et al., FAST 2018: NICs that fall back from 10 Gbps to 100 Mbps). Routes 
 around a link that has become the slower path.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Base classes of the link faults `link_down` and `link_slow`."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import dataclass

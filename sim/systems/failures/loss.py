@@ -5,8 +5,6 @@ Technical Journal 39, 1960, with the burst on a schedule or as an alternating re
 lose anyway. A transport that retransmits turns it into delay.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

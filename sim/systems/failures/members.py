@@ -1,7 +1,5 @@
 """Expand a target that names a service, a store or a group of nodes into its members."""
 
-from __future__ import annotations
-
 from sim.model import TargetKind
 from sim.model.forms import MistakeError, inside, unknown
 from sim.systems.failures.system import FaultTargetIndex, TargetName

@@ -5,8 +5,6 @@ kernel's out-of-memory killer (Linux, Documentation/admin-guide/cgroup-v2, secti
 Memory). A process that dies takes its leak with it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

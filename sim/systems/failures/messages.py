@@ -4,8 +4,6 @@ TCP hides both from one connection, but retries and reconnections bring them bac
 sender holds a delayed message, and so loses it in a crash.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from dataclasses import dataclass
 from typing import Any

@@ -5,8 +5,6 @@ rack its top switch (Gill, Jain & Nagappan, Understanding Network Failures in Da
 crashes; at the end all are back. Clients located there keep sending.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

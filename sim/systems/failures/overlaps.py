@@ -4,8 +4,6 @@ Other overlaps are allowed: crashes nest (a process is up only when its own cras
 slowdown factors multiply, and impairments add up. Random faults may overlap by chance and are not checked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

@@ -5,8 +5,6 @@ cut one direction only (Alquraan et al., An Analysis of Network-Partitioning Fai
 section 2, which calls them complete, partial and simplex). Messages are dropped silently, including those in flight.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Annotated, Any

@@ -4,8 +4,6 @@ As after SIGSTOP and SIGCONT (POSIX.1-2017, section 2.4), in a stop-the-world ga
 hypervisor does not run a virtual machine: memory and connections stay, time goes by.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Random numbers and candidate targets for generating `chaos` faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from itertools import count

@@ -5,8 +5,6 @@ wait only if they wait for the replay. A failover loses nothing more. The replic
 they are far enough behind, and catch up at their normal speed when it ends.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Annotated, Any

@@ -10,8 +10,6 @@ sleeps (Kubernetes documentation, Container Lifecycle Hooks), or lame duck mode 
 Engineering, 2016, chapter 20).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar

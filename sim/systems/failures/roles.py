@@ -3,8 +3,6 @@
 Who has a role is known only when the fault starts. The target stays the same until the fault ends.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal

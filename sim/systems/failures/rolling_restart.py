@@ -4,8 +4,6 @@ As a Kubernetes rolling update with maxSurge 0 that waits `every` from one to th
 Deployments, section Rolling Update Deployment), without a health check in between: slower restarts overlap.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.model import Once

@@ -6,8 +6,6 @@ only CPU work is slower; `io` waits and messages are unaffected. A slow service 
 like an external provider that responds late.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

@@ -5,8 +5,6 @@ Fail-Slow at Scale, FAST 2018, section 3: disks that retry, firmware that collec
 Store, FAST 2016).
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Base class for faults that run a resource at a fraction of its speed."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.parameters import required_setting

@@ -5,8 +5,6 @@ Chaos, ACM Transactions on Internet Technology 16(3), 2016). The node divides it
 the other program, which always demands the configured number of cores.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """Resolves the targets of faults: nodes, instances, groups, and the message flows between them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Mapping
 from typing import Literal, NamedTuple, get_args
 

@@ -1,7 +1,5 @@
 """Read the names and roles by which faults refer to their targets."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

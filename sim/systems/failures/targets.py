@@ -1,7 +1,5 @@
 """Parses the targets of faults: nodes, instances, services, roles, failure domains and groups of network endpoints."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Mapping
 from typing import Annotated, Any, ClassVar

@@ -1,7 +1,5 @@
 """Maelstrom's clients: the phases of a test (`core.clj`), its history, and the verdict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from itertools import count, cycle, islice

@@ -1,7 +1,5 @@
 """The clients of the workload `kafka` (`workload/kafka.clj`, and `jepsen/tests/kafka.clj` at 0f32519)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

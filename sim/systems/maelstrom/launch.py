@@ -1,7 +1,5 @@
 """Start a Maelstrom test in another process, so that nothing is patched in the caller's."""
 
-from __future__ import annotations
-
 import json
 import os
 import pickle

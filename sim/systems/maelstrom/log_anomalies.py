@@ -3,8 +3,6 @@
 Offsets may have gaps, so a message is known to exist only if a send or a poll has returned its offset.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Maelstrom's network (`net.clj`), its topologies, and Jepsen's partitions (`nemesis/combined.clj`)."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """One copy of the Python program, with its own modules and standard streams. It runs in greenlets, so it can block."""
 
-from __future__ import annotations
-
 import asyncio
 import gc
 import io

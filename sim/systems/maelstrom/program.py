@@ -1,7 +1,5 @@
 """What the nodes of all languages share: messages on stdin and stdout, logs on stderr, and errors that quote them."""
 
-from __future__ import annotations
-
 import traceback
 from abc import ABC, abstractmethod
 from collections import deque

@@ -1,7 +1,5 @@
 """The result of a Maelstrom test."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass
 from typing import Any
 

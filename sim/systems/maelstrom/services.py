@@ -1,7 +1,5 @@
 """Maelstrom's services (`doc/services.md`, `service.clj`). Keys and values are kept as JSON text."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict, deque
 from collections.abc import Callable

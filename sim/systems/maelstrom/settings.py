@@ -1,7 +1,5 @@
 """The settings of a Maelstrom test, and their validation."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Connect the standard library to the running node. This is permanent, so only the worker does it."""
 
-from __future__ import annotations
-
 import asyncio
 import builtins
 import io

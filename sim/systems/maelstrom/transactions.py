@@ -1,7 +1,5 @@
 """The workloads `txn-rw-register` and `txn-list-append` (`workload/txn_*.clj`, and Elle ccdee6f)."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from dataclasses import replace

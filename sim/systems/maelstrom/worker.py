@@ -1,7 +1,5 @@
 """The process that runs all nodes. It reads the settings from stdin, and writes its report to the file in argv."""
 
-from __future__ import annotations
-
 import json
 import os
 import pickle

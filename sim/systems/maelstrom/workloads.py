@@ -1,7 +1,5 @@
 """Maelstrom's workloads: the messages that carry the operations of `sim.workloads`, and the checks that apply."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """`sim.AsgiProcess`: host an unmodified ASGI application, such as one of FastAPI or Starlette."""
 
-from __future__ import annotations
-
 import asyncio
 import importlib
 import inspect

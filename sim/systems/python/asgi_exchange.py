@@ -1,7 +1,5 @@
 """One request and its response as events of ASGI, following `RequestResponseCycle` of Uvicorn 0.58."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import MutableMapping
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """`sim.Autoscaler`: an autoscaler in plain Python."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from dataclasses import replace

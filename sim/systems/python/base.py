@@ -1,7 +1,5 @@
 """What all of a user's simulated objects share: scenario parameters, a clock and random numbers."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from copy import deepcopy
 from functools import cached_property

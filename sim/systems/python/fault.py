@@ -1,7 +1,5 @@
 """`sim.Fault`: a kind of fault in plain Python."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """`sim.Measure`: a metric in plain Python."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections import ChainMap
 from math import isnan

@@ -4,8 +4,6 @@ The kernel calls their adapters like compiled hooks. The first word of a hook's 
 Python object. A crash resets that record, so that a restarted process gets a new object.
 """
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

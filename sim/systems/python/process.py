@@ -1,7 +1,5 @@
 """`sim.Process`: the code of a service in ordinary `async` Python."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from inspect import iscoroutinefunction, isgeneratorfunction, unwrap
 from types import FunctionType

@@ -1,7 +1,5 @@
 """Service discovery. To add a registry, write one file and add it to the first import here."""
 
-from __future__ import annotations
-
 from sim.core.parameters import setting
 from sim.systems.base import REGISTRIES, STORES, RegistryScope
 from sim.systems.registries import consul, dns, etcd, eureka, go_micro, kubernetes, redis, static  # noqa: F401

@@ -1,7 +1,5 @@
 """The client library of a process that calls etcd or Consul like a service: it uses only the servers that respond."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from typing import Any
 

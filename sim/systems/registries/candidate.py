@@ -9,8 +9,6 @@ The processes that run at time 0 stand for older ones. The drawn leader among th
 queue behind it in a random order. All their sessions are renewed with random phases.
 """
 
-from __future__ import annotations
-
 from typing import Protocol
 
 import simpy

@@ -3,8 +3,6 @@
 The default costs are those of etcd, from `tests/validation/real/measure_etcd_reads.py`. For Consul they are assumed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, NamedTuple

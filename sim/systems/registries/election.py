@@ -1,7 +1,5 @@
 """A leader election among the instances of a service, as a component of a model."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

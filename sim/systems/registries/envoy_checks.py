@@ -13,8 +13,6 @@ Not modelled: `no_traffic_interval`, retriable statuses and degraded servers. A 
 is removed at once, as with `ignore_health_on_host_removal`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial

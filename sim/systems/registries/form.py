@@ -4,8 +4,6 @@ A kind is one self-registering class in its own file. Its fields are its scenari
 daemons read them. `etcd` selects the kind's default version, `etcd@3.4` a specific one.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import KW_ONLY, dataclass

@@ -1,7 +1,5 @@
 """Runs SWIM members as daemons on the simulated network, and fast-forwards them while they all agree."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from functools import cached_property

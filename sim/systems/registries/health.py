@@ -1,7 +1,5 @@
 """The model component for active health checks by load balancers; `sim.systems.registries.probing` has the rules."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

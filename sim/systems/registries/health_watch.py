@@ -1,7 +1,5 @@
 """The settings of one client's active health check of a service."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.model import HealthCheck

@@ -5,8 +5,6 @@ generator of SimPy events (`sim.model.steps.lock`), and knows only what the stor
 received.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Generator
 from dataclasses import dataclass, field

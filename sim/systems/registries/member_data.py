@@ -1,7 +1,5 @@
 """Run commands at a member of etcd or Consul, on the state machine that its registry and its locks use too."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 
 from sim.engine.cluster import Cluster

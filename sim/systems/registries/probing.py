@@ -10,8 +10,6 @@ A probe is either a TCP connection, which a live machine's kernel accepts even i
 an endpoint, which queues at the server like any other.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -7,8 +7,6 @@ first commit, or when a quorum answers the old leader again. It is too long by a
 some writes of the leader's last interval may still have been committed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, fields
 from functools import partial

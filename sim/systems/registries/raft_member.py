@@ -4,8 +4,6 @@ Source: etcd 3.5, `server/etcdserver/raft.go` and `v3_server.go` (3.4: `etcdserv
 the node's disk before they are sent. Peers communicate over streams (TCP).
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from functools import partial

@@ -4,8 +4,6 @@ As a list in a configuration file, such as the `server` lines of nginx 1.24 and 
 default if a scenario names no registry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any

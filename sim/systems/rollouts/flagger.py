@@ -12,8 +12,6 @@ back to them, and the canaries stop.
 With `match` instead of `step` it is an A/B test: exactly the requests with a label go to the canaries.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """`recreate@1.35` and `statefulset@1.35`: Kubernetes updates that start a new pod only after an old one has ended."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """`kubernetes@1.35`: a rolling update of a Deployment, which replaces some pods at a time as the new ones get ready."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from typing import TYPE_CHECKING

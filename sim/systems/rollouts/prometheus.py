@@ -6,8 +6,6 @@ its first request on, so requests before its first scrape never count as an incr
 proxies.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Base class and registry of rollout strategies."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The messages that wait for a service, as the event source of a serverless platform sees them."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Source: `stabilizeRecommendationWithBehaviors` and `convertDesiredReplicasWithBe
 `pkg/controller/podautoscaler/horizontal.go` of Kubernetes 1.35; the defaults are in `pkg/apis/autoscaling/v2`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from math import ceil, floor
 

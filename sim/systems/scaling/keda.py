@@ -5,8 +5,6 @@ Source: `RequestScale` in `pkg/scaling/executor/scale_scaledobjects.go` of KEDA 
 committed offsets, and asks for no more consumers than there are partitions. At time 0 the queue has just been active.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

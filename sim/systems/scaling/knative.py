@@ -10,8 +10,6 @@ With `per: region`, a region without instances does not hold its callers' reques
 but it wakes up for them. The time for which requests are held counts evenly for all regions.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from math import ceil, inf

@@ -7,8 +7,6 @@ Growing and shrinking follow the documented defaults of `behavior`.
 Requests and workers are metrics of the type `Pods`, a broker's queues an `External` one, all with an `AverageValue`.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise

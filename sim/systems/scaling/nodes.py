@@ -5,8 +5,6 @@ Source: Cluster Autoscaler 1.33, its FAQ ("How does scale-up work?", "How does s
 on their way, and then into new ones. It does not move pods to empty a node, and keeps the nodes of time 0.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Count the calls to a service that come from one region, wherever they are served."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """What an autoscaler with `per: region` sees of the running system."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:

@@ -1,7 +1,5 @@
 """Show in the event log which keys are routed to each shard."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING
 
 import numpy as np

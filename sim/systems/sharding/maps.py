@@ -5,8 +5,6 @@ one owner at a time. Keys that ever have a dedicated shard are the first segment
 that a fault can name the hot shard, and the static analysis knows each shard's load.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from functools import cached_property, lru_cache

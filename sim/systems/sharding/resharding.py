@@ -5,8 +5,6 @@ requests for workers, cores, links and the write-ahead log. Writes during the co
 stands for catching up with them.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

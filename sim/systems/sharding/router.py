@@ -1,7 +1,5 @@
 """Give the shard maps to the kernel, change them during a run, and log the counts of incomplete answers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The steps that go to a key's shard, to many shards (`scatter`), or to all instances of a service (`broadcast`)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Base class and helpers for the compiled commands of caches. Entries are stored in `sim.kernel.rpc.caches`."""
 
-from __future__ import annotations
-
 from sim.core.compiled.draws import uniform
 from sim.core.compiled.jit import b1, f8, i8, kernel, u8, void
 from sim.kernel.rpc.caches import find_entry, response_cache_key

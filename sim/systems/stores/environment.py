@@ -8,8 +8,6 @@ Messages are subject to network latency, loss and faults, like those of daemons.
 TCP. Those that `schedule_arrival` delivers also share links and interfaces with all other traffic.
 """
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The keys by which a store is placed and sized without a node group, and caches with a server in each region."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple

@@ -1,7 +1,5 @@
 """The caches with a given hit ratio, which refill after a server has started empty (`sim.model.steps.refill`)."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ first branch, `b` whether to cancel the rest, `c` the number of shards, and `d` 
 number or a share. A scatter or broadcast is followed by a GATHER, whose `a` is the number of keys, or the edge.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Base classes of stores, caches and brokers. All other code uses stores only through these interfaces."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace

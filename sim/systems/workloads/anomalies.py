@@ -4,8 +4,6 @@ Each append is unique, so a key's longest read gives the order of its writes. Th
 and read-write dependencies, whose cycles are the anomalies. Transactions are positions in the history.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence

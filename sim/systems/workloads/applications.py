@@ -1,7 +1,5 @@
 """Workloads for applications: a bank, limited stock, mutual exclusion, and delivery through a queue."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from numbers import Real

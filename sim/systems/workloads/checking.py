@@ -1,7 +1,5 @@
 """Run the checks and the invariants of a workload, and log their results."""
 
-from __future__ import annotations
-
 import json
 import traceback
 from collections.abc import Iterator, Sequence

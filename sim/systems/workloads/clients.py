@@ -1,7 +1,5 @@
 """Send the operations of workloads to one service, and record their history."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The counter workload."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from math import gcd

@@ -1,7 +1,5 @@
 """The workloads of the labs `etcd-discovery` and `flash-sale`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 

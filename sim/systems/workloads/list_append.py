@@ -1,7 +1,5 @@
 """The list-append workload, which tests the isolation of transactions."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar
 

@@ -1,7 +1,5 @@
 """The guarantee `live`: once the system has settled, operations succeed again, and there is no deadlock."""
 
-from __future__ import annotations
-
 import asyncio
 import linecache
 from collections import Counter

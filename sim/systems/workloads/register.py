@@ -4,8 +4,6 @@ A value is older than another if its write was acknowledged before the other's w
 order, so every reported violation is one in any order.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

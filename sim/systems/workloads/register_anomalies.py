@@ -4,8 +4,6 @@ A write hides the earlier ones, so only a part of their order is known: the init
 follows what its transaction has read. Each anomaly that is found is real, but some are missed.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """A list of operations as text: `0.5s c1@kv-1 write(0, 7); 0.6s c2 read(0)`."""
 
-from __future__ import annotations
-
 import re
 from ast import literal_eval
 from collections.abc import Iterable

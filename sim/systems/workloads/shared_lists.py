@@ -1,7 +1,5 @@
 """Store many long, similar lists in little memory, as trees whose equal nodes exist once (hash consing)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Sequence
 from functools import partial
 from itertools import chain

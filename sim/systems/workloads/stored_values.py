@@ -1,7 +1,5 @@
 """The result of `Workload.stored`. It notes which keys a check looks up, for the picture of its violation."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any

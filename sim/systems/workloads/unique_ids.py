@@ -1,7 +1,5 @@
 """The workload of an id generator."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from sim.systems.workloads.base import Workload

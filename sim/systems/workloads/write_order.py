@@ -1,7 +1,5 @@
 """Find the values of one key that a session cannot have seen in any one order of their writes."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 

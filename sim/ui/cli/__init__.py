@@ -1,7 +1,5 @@
 """The `dsim` command-line interface."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

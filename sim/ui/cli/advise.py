@@ -1,7 +1,5 @@
 """`dsim advise`: the cheapest design that meets a claim."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

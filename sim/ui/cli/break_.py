@@ -1,7 +1,5 @@
 """`dsim break`: the smallest faults that violate a claim, or from which the system does not recover."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 

@@ -1,7 +1,5 @@
 """`dsim capacity`: the highest load at which a claim holds."""
 
-from __future__ import annotations
-
 from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The reruns of `dsim run` and `dsim compare`, which give the lines `Why` and `Fix` on request."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from contextlib import AbstractContextManager

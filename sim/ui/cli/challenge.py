@@ -1,7 +1,5 @@
 """`dsim challenge`: list, start and grade design exercises."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Mapping

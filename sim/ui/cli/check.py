@@ -1,7 +1,5 @@
 """`dsim check`: verify the claims under `expect:`, for continuous integration."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace

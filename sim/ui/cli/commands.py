@@ -1,7 +1,5 @@
 """The table of commands. Each has its own file, and imports its dependencies only when it runs."""
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import Annotated, Any
 

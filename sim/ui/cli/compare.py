@@ -1,7 +1,5 @@
 """`dsim compare`: show variants side by side, with verdicts on their differences and optional plots."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress

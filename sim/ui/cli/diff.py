@@ -1,7 +1,5 @@
 """`dsim diff`: show how one scenario differs from another, as text or as patches for its Kubernetes manifests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated

@@ -1,7 +1,5 @@
 """`dsim compare --during`: judge the variants on one period of their runs."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING

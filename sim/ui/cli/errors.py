@@ -1,7 +1,5 @@
 """Turn errors into messages on stderr and into exit statuses."""
 
-from __future__ import annotations
-
 import errno
 import os
 import sys

@@ -1,7 +1,5 @@
 """`dsim explain`: describe a scenario and its saturation load, without simulating."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`dsim fit`: a scenario from the traces, manifests and metrics of a real system."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path

@@ -8,8 +8,6 @@ process after a grace period. And a second Ctrl-C would interrupt the cleanup, s
 A search that has an answer gets longer, to print its partial result. If it cannot, its interim answer is printed.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys

@@ -1,7 +1,5 @@
 """`dsim lint`: find the weaknesses that are likely to hurt first, and confirm each by simulation."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`dsim list`: list the gallery, the scenarios in a folder, or the components of the scenario language."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from importlib import import_module

@@ -1,7 +1,5 @@
 """`dsim maelstrom`: test a Python or Go node for Maelstrom in simulated time."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`dsim mcp`: serve the Model Context Protocol on standard input and output."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """`dsim new`: write a starter scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Print tables and JSON to stdout. Without a terminal, tables have a fixed width and no colours."""
 
-from __future__ import annotations
-
 import os
 import re
 import sys

@@ -1,7 +1,5 @@
 """`dsim play`: edit and simulate a scenario interactively in the browser."""
 
-from __future__ import annotations
-
 import gc
 import os
 import sys

@@ -1,7 +1,5 @@
 """`dsim list PROFILE`: print the data file of a built-in profile."""
 
-from __future__ import annotations
-
 import typer
 
 from sim.ui.cli.output import print_json

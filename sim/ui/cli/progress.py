@@ -1,7 +1,5 @@
 """Progress on stderr: a notice while the kernel compiles, and a bar for anything that takes more than a second."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Callable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """`dsim rank`: the numbers of a scenario, ordered by their effect on a metric."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`dsim report`: write the interactive page as one self-contained HTML file."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable, Sequence

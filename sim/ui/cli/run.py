@@ -1,7 +1,5 @@
 """`dsim run`: simulate a scenario and print its summary."""
 
-from __future__ import annotations
-
 import math
 import sys
 from collections.abc import Sequence

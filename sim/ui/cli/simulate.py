@@ -1,7 +1,5 @@
 """Helpers shared by the commands that simulate: run a scenario from the options, with progress and exit status."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor

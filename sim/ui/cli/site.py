@@ -1,7 +1,5 @@
 """`dsim site`: write a static site that simulates in the browser."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """`dsim states`: find the failure states that faults cause, without simulating requests."""
 
-from __future__ import annotations
-
 from typing import TYPE_CHECKING, Annotated
 
 import typer

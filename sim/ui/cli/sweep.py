@@ -1,7 +1,5 @@
 """`dsim sweep`: run a scenario over one or more ranges of values."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`dsim trace`: export simulated requests as OpenTelemetry traces."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

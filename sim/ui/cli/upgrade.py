@@ -1,7 +1,5 @@
 """`dsim upgrade` and `dsim format`: rewrite scenario files with current names and standard spellings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`dsim verify`: a scenario's forecast beside later measurements."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -3,8 +3,6 @@
 `server` declares the tools, `worker` runs one call in a process that can be killed, and `manual` searches the manual.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import sim

@@ -1,7 +1,5 @@
 """Search the manual by keywords, with BM25 ranking over passages."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

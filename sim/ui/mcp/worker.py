@@ -1,7 +1,5 @@
 """Run one tool call, confined to a folder. The call, its progress and its answer are lines of JSON."""
 
-from __future__ import annotations
-
 import json
 import math
 import os

@@ -1,7 +1,5 @@
 """The diagram that a notebook shows for a scenario."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What `sim.play` returns in a notebook."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The widget that carries the page's protocol over Jupyter's connection. Its other half is `notebook/widget.ts`."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from collections.abc import Callable

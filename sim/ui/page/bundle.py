@@ -1,7 +1,5 @@
 """Read the page's files, for an HTML file that works without a server. The scripts are built from `frontend/`."""
 
-from __future__ import annotations
-
 import re
 from importlib.resources import files
 

@@ -1,7 +1,5 @@
 """The default plot of results: the picture that answers the scenario's question, with the headline as its title."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from sim.answer import Overview

@@ -1,7 +1,5 @@
 """Draw a plot into the caller's matplotlib axes, instead of a figure of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextvars import ContextVar
 from textwrap import fill

@@ -1,7 +1,5 @@
 """Keep dollar signs in a plot as text. Matplotlib would read what lies between two of them as a formula."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 
 from matplotlib.artist import Artist

@@ -1,7 +1,5 @@
 """The HTML that a notebook shows for each kind of result object."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from html import escape, unescape

@@ -1,7 +1,5 @@
 """Write the plots of a comparison to files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from io import BytesIO

@@ -1,7 +1,5 @@
 """The text that `print` shows for each kind of result object: the answer of the matching command."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from io import StringIO
 from typing import Any

@@ -1,7 +1,5 @@
 """How a selection prints: its main measures, with a row for each variant and subject."""
 
-from __future__ import annotations
-
 from rich.console import Console
 
 from sim.answer import runs_sentence

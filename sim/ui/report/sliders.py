@@ -4,8 +4,6 @@
 shows nothing, and `nbconvert --execute` sometimes waits for the widget until its timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import redirect_stdout
 from io import StringIO

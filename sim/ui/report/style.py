@@ -1,11 +1,10 @@
 """The common style of all plots: a colour-blind-safe palette, unobtrusive axes, and legends outside the data."""
 
-from __future__ import annotations
-
 import io
 import itertools
 import math
 import re
+from annotationlib import Format
 from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import wraps
 from inspect import Parameter, signature
@@ -137,7 +136,8 @@ def styled[**P, R](draw: Callable[P, R]) -> _Plot[P, R]:
             keep_dollar_signs(owner, own_formulas.get(owner, ()))
         return figure if ax is None else ax
 
-    own, keyword = signature(draw), Parameter("ax", Parameter.KEYWORD_ONLY, default=None)
+    own = signature(draw, annotation_format=Format.STRING)  # some types are imported only for type checkers
+    keyword = Parameter("ax", Parameter.KEYWORD_ONLY, default=None)
     parameters = sorted([*own.parameters.values(), keyword], key=lambda parameter: parameter.kind)
     vars(in_style)["__signature__"] = own.replace(parameters=parameters)
     return cast("_Plot[P, R]", in_style)

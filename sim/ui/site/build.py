@@ -1,7 +1,5 @@
 """Write a site: its HTML files, and a folder of assets that is named by their hash, so that no cache mixes versions."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """What the page shows of a challenge. The grading is that of `dsim challenge grade`."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from pathlib import PurePath

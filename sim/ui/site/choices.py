@@ -1,7 +1,5 @@
 """The form of a challenge: one field for each key that a solution may change."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from fnmatch import fnmatchcase
 from math import log10

@@ -1,7 +1,5 @@
 """The lessons, challenges and scenarios of a site, and the results that it stores for them."""
 
-from __future__ import annotations
-
 import asyncio
 import warnings
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Read a course: a folder with lessons, challenges and labs, and a file that arranges them in units."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path

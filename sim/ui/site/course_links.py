@@ -1,7 +1,5 @@
 """The links that lead a student from each lesson, exercise and notebook to the rest of its unit."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sim.ui.page.serving.session import Line

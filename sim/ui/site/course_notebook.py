@@ -1,7 +1,5 @@
 """A Jupyter notebook with its stored outputs, as a tree of known elements for a site. None of its code runs."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection, Iterator

@@ -1,7 +1,5 @@
 """Answer the requests of a challenge's page, which shows one version of a solution at a time."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 from collections.abc import AsyncIterator, Sequence

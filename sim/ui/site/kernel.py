@@ -4,8 +4,6 @@ The library is kept in a ZIP archive, with the object files that it was linked f
 an outdated library is never used, and renewing it compiles only the stale units. `make prebuilt` renews ours.
 """
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Mapping
 from io import BytesIO

@@ -1,7 +1,5 @@
 """Read a lesson: a Markdown file whose sections are steps, each with a view of a scenario and perhaps a question."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Callable, Mapping, Sequence

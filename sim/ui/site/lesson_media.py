@@ -1,7 +1,5 @@
 """The formulas and images of a lesson. Both become `data:` addresses, so a site loads nothing from other hosts."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Check a lesson's claims against its simulation, and fill in the figures that its text asks for."""
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """Markdown as a tree of known elements. The page builds it from text nodes, so HTML in a lesson is never markup."""
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections.abc import Callable, Iterable, Iterator, Sequence

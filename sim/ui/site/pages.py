@@ -1,7 +1,5 @@
 """The HTML files of a site. Their addresses are relative, and their security policies need no header."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from hashlib import sha256

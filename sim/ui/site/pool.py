@@ -4,8 +4,6 @@ Where the browser can suspend WebAssembly (JSPI), a run pauses regularly, so tha
 and can cancel it. Elsewhere they wait for the end of the run.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

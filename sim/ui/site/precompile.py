@@ -3,8 +3,6 @@
 Compiling those modules in the browser would take longer than the rest of its start.
 """
 
-from __future__ import annotations
-
 import marshal
 import sys
 from importlib.util import MAGIC_NUMBER

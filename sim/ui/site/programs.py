@@ -1,7 +1,5 @@
 """Run the external programs that building a site needs."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Stored runs, which the home page and the lessons play without loading the simulator."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.errors import DsimError

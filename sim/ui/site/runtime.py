@@ -3,8 +3,6 @@
 Pyodide and the packages are downloaded once by npm and pip, from wherever those are configured to look.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

@@ -1,7 +1,5 @@
 """The picture on a card of the home page: the parts of a system, above the outcomes of its requests over time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from html import escape

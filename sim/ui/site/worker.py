@@ -1,7 +1,5 @@
 """Answer the messages of a site's page. `frontend/src/site/runtime.ts` passes them on, as JSON text."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from contextlib import suppress

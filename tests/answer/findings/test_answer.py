@@ -1,7 +1,5 @@
 """The output reports the busiest resource, failures and hidden bimodality, in small systems with known answers."""
 
-from __future__ import annotations
-
 import re
 from textwrap import dedent
 

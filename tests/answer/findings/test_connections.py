@@ -1,7 +1,5 @@
 """The answer names connection hazards, whether the runs hit them, and a fix that works."""
 
-from __future__ import annotations
-
 import sim
 from sim.answer.causes.failures import summarize_failures
 from sim.answer.findings.remarks import Remarks, remarks_on

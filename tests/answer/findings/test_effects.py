@@ -1,7 +1,5 @@
 """What faults and rollouts leave behind: a backlog behind a dead consumer, and the cost of a rollout."""
 
-from __future__ import annotations
-
 from textwrap import dedent
 
 import pytest

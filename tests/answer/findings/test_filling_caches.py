@@ -1,7 +1,5 @@
 """The answer says if a cache of any kind was still filling when the measurement started."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The figures in the gallery's summaries and pictures equal those that are recomputed from the recorded requests."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 

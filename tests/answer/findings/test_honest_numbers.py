@@ -1,7 +1,5 @@
 """Intervals stay inside the possible range, lines agree, and simplifications are mentioned if they matter."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

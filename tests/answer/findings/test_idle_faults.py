@@ -1,7 +1,5 @@
 """For a fault that affects nothing, the answer says so first and suggests a correction."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The text that reports an evaluated claim."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from xml.etree import ElementTree
 

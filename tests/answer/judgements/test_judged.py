@@ -1,7 +1,5 @@
 """`judge_by` selects the measure that all verdicts and reports put first."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

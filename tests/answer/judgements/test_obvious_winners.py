@@ -1,7 +1,5 @@
 """Comparisons with an obvious winner get its verdict, and `equal` never stands above figures that differ."""
 
-from __future__ import annotations
-
 from functools import cache
 from itertools import permutations
 from pathlib import Path

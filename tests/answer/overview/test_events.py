@@ -1,7 +1,5 @@
 """The timeline of the default output has what one run logged, and hides no caller that learns of a change late."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

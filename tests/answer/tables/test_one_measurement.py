@@ -1,7 +1,5 @@
 """The default output, `--full`, `resources()`, `select` and `capacity` give the same resources and utilizations."""
 
-from __future__ import annotations
-
 import io
 import re
 from dataclasses import replace

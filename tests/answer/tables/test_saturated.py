@@ -1,7 +1,5 @@
 """Saturation is decided for each instance in each run, a holder is measured there, and each resource is named once."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The tables over time and of resources show every harmed flow and saturated resource, with the figures of `select`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

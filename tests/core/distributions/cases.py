@@ -1,7 +1,5 @@
 """Example distributions of every kind, with reference values from independent sources."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Interpreted and compiled draws are equal to the bit."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

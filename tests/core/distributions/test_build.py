@@ -1,7 +1,5 @@
 """Valid distribution parameters, and the error messages for invalid ones."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any

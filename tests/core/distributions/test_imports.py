@@ -1,7 +1,5 @@
 """Reading and checking a scenario compiles nothing."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Samples follow the distribution that the name specifies."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Distributions defined by percentiles or histogram buckets reproduce the given values."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Draws are pure functions of their key, and keys that belong together give independent draws."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import numpy as np

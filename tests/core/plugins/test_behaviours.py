@@ -1,7 +1,5 @@
 """Handlers written as SimPy generators: exact times, where everything is deterministic."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pandas as pd

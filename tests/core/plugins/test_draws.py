@@ -1,7 +1,5 @@
 """Each attempt has random numbers of its own, whichever hook asks for them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from sim.core.plugins import load_plugin

@@ -1,7 +1,5 @@
 """A plugin whose file lies on another machine: its contents are enough."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from sim.core.plugins import load_plugin, loaded_plugins

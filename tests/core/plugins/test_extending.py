@@ -1,7 +1,5 @@
 """The examples of docs/guide/extending.md are short and work like built-in features."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A user's own policy, join idle queue with perfect knowledge, in a plugin of at most twenty lines."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

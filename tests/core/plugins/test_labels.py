@@ -1,7 +1,5 @@
 """A parameter of the kind `label` gives compiled code a label's bit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`request.state` lives as long as its process."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """M/M/1 at 70 % load, simulated: latencies are exponential, so that every mean and quantile is known."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import replace

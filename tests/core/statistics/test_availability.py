@@ -1,7 +1,5 @@
 """Availability: bounds where nothing failed, Student's interval elsewhere."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

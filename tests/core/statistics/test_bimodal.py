@@ -1,7 +1,5 @@
 """Detection of bimodal outcomes among replications, and its false-alarm rate."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

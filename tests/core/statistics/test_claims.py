@@ -1,7 +1,5 @@
 """How often `dsim check` is wrong or undecided, on an M/M/1 queue at utilization 0.7 whose p99 is known."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 

@@ -4,8 +4,6 @@ The slow versions are the claims of docs/reference/statistics.md: 400 seeds, ten
 method that is broken, not one that is a little off.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import pytest

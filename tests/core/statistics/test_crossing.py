@@ -1,7 +1,5 @@
 """The load at which an excess reaches 1, and its interval."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

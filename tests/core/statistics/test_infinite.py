@@ -1,7 +1,5 @@
 """A quantile that is infinite in one variant and finite in the other."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The beta and t quantiles agree with SciPy's."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

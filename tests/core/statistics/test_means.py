@@ -1,7 +1,5 @@
 """Student's interval against SciPy, and its coverage."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """MSER against its formula, and on series whose transient is known."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Mutants of the statistics code: each is caught by a check in the other test files."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

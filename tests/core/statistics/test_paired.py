@@ -1,7 +1,5 @@
 """Paired differences and the unpaired ones beside them, against SciPy and against their definitions."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

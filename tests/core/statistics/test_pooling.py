@@ -1,7 +1,5 @@
 """Ratios of runs that differ in size are pooled, and their intervals cover the long-run ratio."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Pooled quantiles and their jackknife, against closed forms."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Ratios of totals, rates of rare events, and what is read from a share of good requests."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Whether the recommended number of replications produces a verdict."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """No text in a CSV file that dsim writes becomes a formula in a spreadsheet."""
 
-from __future__ import annotations
-
 import csv
 import io
 import re

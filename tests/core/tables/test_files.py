@@ -1,7 +1,5 @@
 """Distributions read from files: the values read, and the error messages for unreadable files."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tables as spreadsheets, databases and load generators save them give the numbers that their author sees."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

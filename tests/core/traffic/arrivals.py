@@ -1,7 +1,5 @@
 """Generate the arrival times of a process without running a simulation."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

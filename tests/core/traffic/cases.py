@@ -1,7 +1,5 @@
 """One or more arrival processes of every open kind."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.distributions import Constant, Empirical, Erlang, Hyperexponential, Mixture, Pareto, Replay

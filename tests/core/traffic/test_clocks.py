@@ -1,7 +1,5 @@
 """Parsing of request timestamps in the formats of logs, databases and spreadsheets."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

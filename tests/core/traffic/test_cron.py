@@ -1,7 +1,5 @@
 """`cron` against the examples and rules of crontab(5), cronie 1.7."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.errors import DsimError

@@ -1,7 +1,5 @@
 """Scheduled arrivals: a fixed number per period, with uniform random delays as in systemd.timer(5)."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 from scipy import stats

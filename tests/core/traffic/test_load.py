@@ -1,7 +1,5 @@
 """`run.load` scales the traffic while reusing the same random draws."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Stationary arrival processes: counts, gaps and bursts."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

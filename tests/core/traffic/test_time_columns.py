@@ -1,7 +1,5 @@
 """The header of a column of times gives its unit, and dates need no separators. Rate tables and traces agree."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Every reader of files gives one meaning to a spelling of a date or a duration, or refuses it with its line."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from datetime import UTC, datetime
 from pathlib import Path

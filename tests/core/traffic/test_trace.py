@@ -1,7 +1,5 @@
 """Recorded arrivals are replayed exactly."""
 
-from __future__ import annotations
-
 import re
 from itertools import permutations
 from pathlib import Path

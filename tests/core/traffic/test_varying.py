@@ -1,7 +1,5 @@
 """Time-varying rates: the arrivals in each interval are Poisson with the integral of the rate as their mean."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from itertools import pairwise

@@ -3,8 +3,6 @@
 There are three members; a message takes 1 ms, a flush 10 ms; member 0 leads.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

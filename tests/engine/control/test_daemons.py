@@ -1,7 +1,5 @@
 """Daemons and their messages: what arrives, when, and what does not."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

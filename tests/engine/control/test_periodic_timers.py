@@ -1,7 +1,5 @@
 """Skipping periodic timer ticks and quiescent exchanges gives the same result as simulating them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 from typing import Any

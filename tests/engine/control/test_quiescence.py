@@ -4,8 +4,6 @@ simulated one.
 Each was a real bug in a prototype. `tests/validation/swarm/rest.py` searches whole systems for others.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from math import inf
 from typing import Any

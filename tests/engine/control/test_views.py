@@ -1,7 +1,5 @@
 """Clients' views of service instances, and requests sent by the control plane itself."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

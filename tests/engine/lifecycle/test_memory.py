@@ -1,7 +1,5 @@
 """A run starts on a small machine, and releases its tables when it ends."""
 
-from __future__ import annotations
-
 import errno
 import gc
 import json

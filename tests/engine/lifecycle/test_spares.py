@@ -1,7 +1,5 @@
 """Spare instances: joining and leaving, their metrics, and control-plane requests, in worked examples."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

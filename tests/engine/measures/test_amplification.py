@@ -1,7 +1,5 @@
 """Amplification, where it can be counted by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Costs agree with sums by hand, and prices change nothing that is simulated."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

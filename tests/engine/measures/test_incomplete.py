@@ -1,7 +1,5 @@
 """Incomplete answers are counted where they happen, whatever else calls the same dependency."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """A measure that is declared once is in claims, answers, tables, verdicts, sweeps, capacity, JSON and on the page."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

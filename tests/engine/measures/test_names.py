@@ -1,7 +1,5 @@
 """Formatting a name and parsing it again gives the original value."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.names import CallerName, CallName, EarlyStop, Endpoint, NumberedName

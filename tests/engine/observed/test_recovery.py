@@ -1,7 +1,5 @@
 """The time to recover agrees with the fluid model of a backlog, and noise alone is no recovery."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

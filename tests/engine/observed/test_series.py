@@ -1,7 +1,5 @@
 """Time series cover every window once and count nothing twice."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

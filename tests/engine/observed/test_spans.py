@@ -1,7 +1,5 @@
 """Time ranges of a run are measured separately, and measuring them does not change the run."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Traces contain everything that a request caused, with the same times as the measurements."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 from pathlib import Path

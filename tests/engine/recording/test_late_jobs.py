@@ -1,7 +1,5 @@
 """A caller that gives up does not stop its handler, so the handler's jobs must be measured as if it had waited."""
 
-from __future__ import annotations
-
 from copy import deepcopy
 
 import pytest

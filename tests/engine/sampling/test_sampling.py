@@ -1,7 +1,5 @@
 """Long runs sample their steady periods: counts, times and slow state must match a full simulation."""
 
-from __future__ import annotations
-
 import functools
 from pathlib import Path
 

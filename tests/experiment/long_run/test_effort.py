@@ -1,7 +1,5 @@
 """A study stops narrowing the bound of a class without failures, unless that bound has an objective to decide."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

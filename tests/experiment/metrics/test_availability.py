@@ -1,7 +1,5 @@
 """Downtime, its causes, error budgets and burn rates, from series with known numbers and from simulations."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

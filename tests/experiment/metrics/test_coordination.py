@@ -1,7 +1,5 @@
 """Outages of registries, elections, hand-offs and fencing, on logs made by hand."""
 
-from __future__ import annotations
-
 import math
 
 from sim.engine.observed import coordination

@@ -1,7 +1,5 @@
 """Service discovery, on logs made by hand: each number can be worked out by reading the log."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Which windows met their objective, and what is estimated from them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pandas as pd

@@ -1,7 +1,5 @@
 """Service discovery metrics over replications: means per event, sums per replication, and undetected events."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

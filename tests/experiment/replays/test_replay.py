@@ -1,7 +1,5 @@
 """Loaded results replay the runs that were saved, or say why they cannot."""
 
-from __future__ import annotations
-
 import json
 import pickle
 import shutil

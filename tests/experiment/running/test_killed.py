@@ -1,7 +1,5 @@
 """A killed sweep resumes: identical output, no stored run recomputed, no leftover files."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """Jobs run inline, in threads and in processes give the same results in the same order, and end cleanly."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

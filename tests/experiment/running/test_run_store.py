@@ -1,7 +1,5 @@
 """The run store never recomputes a stored run and never returns a stale one."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import pickle

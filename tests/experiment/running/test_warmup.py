@@ -1,7 +1,5 @@
 """`warmup: auto`: the detected warm-up time, its use in runs, and the cases without a steady state."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """An accept queue is a resource, and a handshake that it drops waits for it."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

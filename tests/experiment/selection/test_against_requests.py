@@ -1,7 +1,5 @@
 """On generated systems with jobs and faults, selections agree with pandas on the recorded requests, and add up."""
 
-from __future__ import annotations
-
 import numpy as np
 import pandas as pd
 import pytest

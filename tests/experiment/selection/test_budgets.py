@@ -1,7 +1,5 @@
 """The error budgets of selections: their measures, their table of causes, their plots and their comparisons."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """An instance has the failures that its callers see, and a call counts only the attempts that were sent."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Each measure has the same name and the same value in tables, plots, comparisons, sweeps and claims."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Selections give the instances that an autoscaler wanted, open connections, and the capacity that a run recorded."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The network of results as a graph with its simulated loads."""
 
-from __future__ import annotations
-
 import json
 import math
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Each measure has one estimator, and a figure belongs to the subject and the period that it names."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

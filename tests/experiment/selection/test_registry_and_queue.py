@@ -1,7 +1,5 @@
 """`select` has the measures of registries, and the waiting jobs of a queue."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """`select` on results, folders and sweeps: names, times, tables, plots and verdicts."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The mean wait for a resource is that of the work which arrived in the period, so it cannot exceed every latency."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """The tables that are saved without pandas equal those that pandas builds."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 

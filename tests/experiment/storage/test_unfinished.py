@@ -1,7 +1,5 @@
 """Partial files left by killed processes are removed by the next write to the same folder."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Sweeps: each point is a run with other settings; a point that fails or stops does not end the sweep."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every command answers across the unknowns in its first lines."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Service time scales, `unknowns`, `origins` and `recorded` mean what docs/reference/scenario/ says."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

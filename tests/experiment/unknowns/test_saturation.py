@@ -1,7 +1,5 @@
 """The analytic saturation load agrees with simulation, and its range names the unknowns that matter."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

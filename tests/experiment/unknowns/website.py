@@ -1,7 +1,5 @@
 """A web server and a database, with three values that a recording has left unknown."""
 
-from __future__ import annotations
-
 from sim.scenario import Scenario, load_text
 
 SYSTEM = """\

@@ -1,7 +1,5 @@
 """Comparisons of known results: their numbers, verdicts and wording."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

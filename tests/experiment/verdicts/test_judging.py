@@ -1,7 +1,5 @@
 """Claims are judged by their confidence interval: they hold, fail, or are undecided."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

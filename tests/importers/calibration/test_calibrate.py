@@ -1,7 +1,5 @@
 """Calibration recovers a capacity that is known, from queueing theory or from a real system, and keeps a range."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`dsim fit` with load tests: what it writes, prints and refuses."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Spans as plain records that tests can corrupt, and the same spans in each tool's format."""
 
-from __future__ import annotations
-
 import base64
 from collections import defaultdict
 from collections.abc import Callable, Iterable

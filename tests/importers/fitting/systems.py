@@ -3,8 +3,6 @@
 python -m tests.importers.fitting.systems 1 50      # seeds; prints what the fit gets wrong
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from collections.abc import Iterator

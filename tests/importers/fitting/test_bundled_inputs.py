@@ -1,7 +1,5 @@
 """The inputs of the documented examples are found outside a checkout."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """CPU demand and cores are recovered from the traces and metrics of simulated systems, inside an honest range."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Traces of quorum stores, SQL transactions and serverless functions, and the manifests of the first two."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A fit accounts for reconnecting to a database. The figures are those of Gitea 1.25 on PostgreSQL 15 and two cores."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Fitting finds each mechanism that traces can show, with its true value, and reports none that is absent."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from textwrap import dedent
 from typing import Any

@@ -1,7 +1,5 @@
 """Failures that a fitted scenario does not reproduce are reported with their cause."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Recordings whose load or mix changes: the backtest, and arrivals that are not taken for bursts."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

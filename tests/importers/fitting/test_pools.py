@@ -1,7 +1,5 @@
 """Fitting finds pools and shards in a program's spans, although no span shows acquiring or releasing a connection."""
 
-from __future__ import annotations
-
 import heapq
 from collections import defaultdict
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """OTLP in Protocol Buffers gives the same spans as in JSON, however it is framed and packed."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from collections.abc import Callable

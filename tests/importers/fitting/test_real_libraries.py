@@ -1,7 +1,5 @@
 """Traces as real SDKs and libraries write them: processes, routes, queries, samplers, retries and messages."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Callable

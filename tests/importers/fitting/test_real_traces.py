@@ -1,7 +1,5 @@
 """Fitting handles real-world traces: every format, compressed, with clock skew, with gaps, sampled, or empty."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import subprocess

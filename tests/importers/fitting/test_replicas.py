@@ -1,7 +1,5 @@
 """Processes, replicas and machines are told apart by resource attributes, manifests and behaviour."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Simulating, tracing and fitting a scenario recovers that scenario."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The assumptions that `dsim fit` prints are true of the scenario that it has written."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Plain CSV files of stages and of requests, and how requests are cut into stages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

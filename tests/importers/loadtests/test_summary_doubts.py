@@ -1,7 +1,5 @@
 """Summaries that hide their kind of load, or have a damaged count, are not taken at face value."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The output of load testers gives the stages that were run. `data/README.md` says what those were."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from datetime import UTC, datetime

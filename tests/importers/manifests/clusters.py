@@ -1,7 +1,5 @@
 """Small manifests of Kubernetes, as data."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import yaml

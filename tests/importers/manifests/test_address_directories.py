@@ -1,7 +1,5 @@
 """A service that receives the addresses of all services calls only those that its code uses."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from tests.importers.manifests.test_platforms import project

@@ -1,7 +1,5 @@
 """Ordinary applications: where users enter, who consumes a queue, and which stores they use."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Which settings prove a call, and which only look like one."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

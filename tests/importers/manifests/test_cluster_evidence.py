@@ -1,7 +1,5 @@
 """Calls and stores of Kubernetes manifests, Procfiles and ECS tasks that only the project around them shows."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

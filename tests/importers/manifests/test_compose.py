@@ -1,7 +1,5 @@
 """Compose files as people have them, by the rules of the Compose specification."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The files around a Compose file: includes, overrides, Dockerfiles and the configuration of servers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

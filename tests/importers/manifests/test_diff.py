@@ -1,7 +1,5 @@
 """`dsim diff`: a patch that is applied to the manifests and fitted again gives the better scenario."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """The work of reading a deployment grows linearly with its services. It is counted in function calls."""
 
-from __future__ import annotations
-
 import cProfile
 import json
 import pstats

@@ -1,7 +1,5 @@
 """The command behind an image or a start script sets the concurrency, on each platform."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Calls and roles that follow from several files together, each with a similar case that must not count."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

@@ -1,7 +1,5 @@
 """Import of real-world manifests, following the API references of Kubernetes, Istio, KEDA and the Gateway API."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

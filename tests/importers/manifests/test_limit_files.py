@@ -1,7 +1,5 @@
 """Limits on workers and connections in configuration files, variables and options."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The configuration of nginx gives a proxy's calls, with their balancing, timeouts and retries."""
 
-from __future__ import annotations
-
 import textwrap
 from pathlib import Path
 from typing import Any

@@ -8,8 +8,6 @@ Some tests need `kubectl`. Validation also needs `DSIM_TEST_SCHEMAS`, a folder w
 - `keda.yaml`: the ScaledObject CRD of KEDA 2.17.0.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """Gateways, messages, Procfiles, ECS and Terraform give the right call graph, in a scenario that loads."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

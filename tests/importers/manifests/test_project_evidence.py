@@ -1,7 +1,5 @@
 """What a Compose project's settings, drivers and client code say about its calls."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.importers.manifests.test_platforms import Fitted, project, write_files

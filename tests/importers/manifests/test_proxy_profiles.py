@@ -1,7 +1,5 @@
 """Imported proxies and servers get their profiles, and a proxy's configuration can be read without a manifest."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """An imported system keeps its service registry."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

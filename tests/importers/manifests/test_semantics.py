@@ -1,7 +1,5 @@
 """Rules of Kubernetes, Istio, the Gateway API, KEDA and Knative. Each test names the source of its rule."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.importers.manifests.kubernetes.unread import SPECS

@@ -1,7 +1,5 @@
 """Manifests tell the language, the processes and the threads of each server, and which cores it shares."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random scripts start the same program with the same arguments in the interpreter as in Bash."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

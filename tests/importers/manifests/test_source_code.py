@@ -1,7 +1,5 @@
 """Calls, consumers and workers that only a project's source folders show."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Whether a service uses a store whose address it has."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A number that the files hide is reported, and is never replaced by a default that it overrides."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

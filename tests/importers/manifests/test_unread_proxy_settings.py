@@ -1,7 +1,5 @@
 """Each setting of a proxy reaches the scenario as it is meant, or a note names it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Which variables prove a call, and how the addresses that make none are reported."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

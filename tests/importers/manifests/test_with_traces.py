@@ -1,7 +1,5 @@
 """Fitting a Compose file together with traces of the same system: both contribute, and observations take precedence."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

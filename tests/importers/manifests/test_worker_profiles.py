@@ -1,7 +1,5 @@
 """`dsim fit` gives Celery and Sidekiq workers their profiles, and the settings that override them."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

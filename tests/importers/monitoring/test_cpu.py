@@ -1,7 +1,5 @@
 """CPU counters reach the service that used the CPU, and tell the cores of a single machine."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Hosted and misbehaving Prometheus servers, mocked on loopback: tokens, tenants, partial and slow responses."""
 
-from __future__ import annotations
-
 import json
 import socket
 import threading

@@ -1,7 +1,5 @@
 """Fitting the access logs of a known system recovers that system and leaks no client data."""
 
-from __future__ import annotations
-
 import gzip
 import io
 import json

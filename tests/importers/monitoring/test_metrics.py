@@ -1,7 +1,5 @@
 """Fitting the metrics of a known system recovers that system, despite the pitfalls of Prometheus formats."""
 
-from __future__ import annotations
-
 import json
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Metrics identify the runtime of a service whose image does not."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

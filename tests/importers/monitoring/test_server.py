@@ -1,7 +1,5 @@
 """Importing metrics from a local Prometheus test server."""
 
-from __future__ import annotations
-
 import base64
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Traefik 3.7.9: `pkg/middlewares/accesslog` and `pkg/observability/metrics/prometheus.go`."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

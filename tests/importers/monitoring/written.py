@@ -1,7 +1,5 @@
 """A simulated known system, and its requests in the formats of Prometheus and of proxy logs."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """One client of a service, without a simulation: it calls the hooks of a policy as the kernel does."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from types import SimpleNamespace

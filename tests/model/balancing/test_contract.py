@@ -1,7 +1,5 @@
 """The contract of every balancing policy, including those added later."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

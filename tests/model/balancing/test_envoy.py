@@ -1,7 +1,5 @@
 """Envoy's balancers, rule by rule (least_request_lb.cc, load_balancer_impl.cc; SlowStartConfig in common.proto)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """HAProxy's balancers, rule by rule (`get_server_rnd` in backend.c, lb_chash.c, `fwlc_queue_srv` in lb_fwlc.c)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

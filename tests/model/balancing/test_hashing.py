@@ -1,7 +1,5 @@
 """Ring hash and Maglev against their papers, Envoy's source, and closed forms."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator

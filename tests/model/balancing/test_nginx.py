@@ -1,7 +1,5 @@
 """nginx's balancers, rule by rule (ngx_http_upstream_round_robin.c, ngx_http_upstream_least_conn_module.c)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

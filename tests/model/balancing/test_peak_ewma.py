@@ -1,7 +1,5 @@
 """Peak EWMA as Finagle (PeakEwma.scala) and Linkerd (tower's peak_ewma.rs) have it, rule by rule."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

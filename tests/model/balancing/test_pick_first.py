@@ -1,7 +1,5 @@
 """gRPC's pick_first, rule by rule (grpc-go's balancer/pickfirst, gRFC A62)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

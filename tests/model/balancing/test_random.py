@@ -1,7 +1,5 @@
 """Random picks by weight."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.model.balancing.client import Client, share

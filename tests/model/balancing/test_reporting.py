@@ -1,7 +1,5 @@
 """Policies based on servers' load reports, rule by rule: gRPC's weighted round robin, Prequal, C3 and idle queues."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from types import SimpleNamespace

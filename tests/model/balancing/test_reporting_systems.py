@@ -1,7 +1,5 @@
 """Whole systems that balance by load reports: which policy wins where, as papers and measurements show."""
 
-from __future__ import annotations
-
 import math
 from statistics import fmean, stdev
 from types import SimpleNamespace

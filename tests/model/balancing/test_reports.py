@@ -1,7 +1,5 @@
 """Servers' load reports: in responses, in replies to probes, and on becoming idle."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Client histories of a correct lock, of any length, and a brute-force linearizability checker."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

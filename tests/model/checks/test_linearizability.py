@@ -1,7 +1,5 @@
 """The linearizability search, checked against brute force on small histories and run alone on long ones."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from random import Random

@@ -1,7 +1,5 @@
 """The gossip, fencing and view checkers pass good histories and report hand-made violations."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.model.checks.events import GuardedWrite, InstanceRegistered, MembershipState, ObserverRestarted, PublishedView

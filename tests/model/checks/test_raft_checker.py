@@ -1,8 +1,6 @@
 """The Raft checker lets a good history pass and catches a violation of each property of figure 3 (Ongaro & Ousterhout
 2014), each made by hand."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Call the hooks of filters directly, for worked examples that can be checked line by line."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

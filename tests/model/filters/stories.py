@@ -1,8 +1,6 @@
 """Requests at known times to a service that takes 100 ms each: their outcomes in the simulator, and in a plain
 reference model of the client queue."""
 
-from __future__ import annotations
-
 import heapq
 import math
 from collections.abc import Sequence

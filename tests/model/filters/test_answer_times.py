@@ -1,7 +1,5 @@
 """The quantile of a client's recent answers, against NumPy's."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """resilience4j's circuit breaker, sentence by sentence of its source (2.4: `CircuitBreakerStateMachine`)."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 

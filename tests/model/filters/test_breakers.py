@@ -1,7 +1,5 @@
 """Breakers of Polly 8.7, gobreaker 2.4 and Hystrix 1.5, rule by rule of their sources."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

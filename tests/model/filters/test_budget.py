@@ -1,7 +1,5 @@
 """Envoy's retry budget: the rule of `RetryBudgetImpl::max`, and what counts as a retry (`RetryStateImpl`)."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from types import SimpleNamespace

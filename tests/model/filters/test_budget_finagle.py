@@ -1,7 +1,5 @@
 """Finagle's retry budget: `RetryBudget.apply` and the leaky `TokenBucket` under it."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """gRPC's retry throttling (gRFC A6, "Throttling Retry Attempts and Hedged RPCs")."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Client-side bulkheads: which calls pass, wait or are rejected, in worked examples."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

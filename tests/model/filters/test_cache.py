@@ -1,7 +1,5 @@
 """In-process caches of callers: retention, eviction and request coalescing."""
 
-from __future__ import annotations
-
 from collections import OrderedDict
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Retries with hedging, subsets with locality, and retries with locality, for every built-in kind of each."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

@@ -1,7 +1,5 @@
 """Linkerd's consecutive failures and Finagle's failure accrual, rule by rule of their sources."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

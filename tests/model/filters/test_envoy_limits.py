@@ -1,7 +1,5 @@
 """Envoy's circuit breakers: worked examples with known counts (`conn_pool_base.cc`, `RetryStateImpl`)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """HAProxy's per-server limits: the rule of `srv_dynamic_maxconn`, and worked examples."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from types import SimpleNamespace
 

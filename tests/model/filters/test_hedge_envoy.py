@@ -1,7 +1,5 @@
 """Envoy's hedging at the per-try timeout (HedgePolicy in route_components.proto)."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

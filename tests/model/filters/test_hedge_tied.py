@@ -1,7 +1,5 @@
 """Tied requests (Dean & Barroso, "The Tail at Scale", 2013): the copy that starts first cancels the other."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Kubernetes' topology-aware routing: the cases of its own tests (`topologycache_test.go`, `utils_test.go`)."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

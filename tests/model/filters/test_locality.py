@@ -1,7 +1,5 @@
 """Envoy's priority levels: the rows of its documentation ("Priority levels", "Panic threshold") and of its source."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Envoy's locality weights: the table of its documentation ("Locality weighted load balancing")."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Outlier detection: the rows of Envoy's source (`outlier_detection_impl.cc`) and of gRPC's proposal A50."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """resilience4j's rate limiter (`AtomicRateLimiter`): worked examples."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 

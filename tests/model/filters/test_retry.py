@@ -1,7 +1,5 @@
 """How long clients wait before they try again, and what their retries cost the servers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """`retry.server: same`, as HAProxy retries without `option redispatch`."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """A built-in filter is one file: it declares its stage, and gets that key of call policies."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

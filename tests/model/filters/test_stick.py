@@ -1,7 +1,5 @@
 """Sticky sessions: which server each request of a key goes to, and what happens when that dies."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory

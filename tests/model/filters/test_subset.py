@@ -1,7 +1,5 @@
 """Subsets of servers: gRPC's random ones, and the deterministic ones of the SRE book."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from typing import Any

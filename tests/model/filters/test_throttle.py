@@ -1,7 +1,5 @@
 """The client throttle of the SRE book: its formula, its window and its equilibrium."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import numpy as np

@@ -1,7 +1,5 @@
 """A retry avoids exactly the servers that its call has tried, however many servers there are."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

@@ -1,7 +1,5 @@
 """Envoy's zone-aware routing: the example in its source (load_balancer_impl.cc), and a cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

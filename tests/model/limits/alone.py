@@ -1,7 +1,5 @@
 """A limit without a server: its hooks are called by hand."""
 
-from __future__ import annotations
-
 from inspect import signature
 from types import SimpleNamespace
 from typing import Any

@@ -3,8 +3,6 @@
 `NUMBA_DISABLE_JIT=1 python -m tests.model.limits.interrupt_mutants` applies each to the interpreted kernel.
 """
 
-from __future__ import annotations
-
 import sys
 
 from tests.model.limits.test_orders import test_important_requests_interrupt_others

@@ -1,7 +1,5 @@
 """The buckets take and delay requests as Envoy's and nginx' do."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

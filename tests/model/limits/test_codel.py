@@ -1,7 +1,5 @@
 """CoDel drops when Linux's does (include/net/codel_impl.h), and holds the wait of a thread pool near its target."""
 
-from __future__ import annotations
-
 from types import SimpleNamespace
 
 import pytest

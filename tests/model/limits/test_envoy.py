@@ -1,7 +1,5 @@
 """`envoy_adaptive` and `envoy_admission` decide as Envoy's gradient controller and admission control do."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`fixed` limits concurrent and queued requests under any concurrency model; `envoy_admission` under overload."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """The limit `fixed_window`, and retries that obey its `Retry-After`."""
 
-from __future__ import annotations
-
 from sim.engine import simulate
 from sim.model.limits import TAKE
 from sim.model.limits.fixed_window import FixedWindow

@@ -1,7 +1,5 @@
 """The tests of limits catch mutants of their rules."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

@@ -1,7 +1,5 @@
 """`aimd`, `vegas` and `gradient2` decide as Netflix' concurrency-limits 0.5.4 does (package …limits.limit)."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import simulate

@@ -1,8 +1,6 @@
 """Queue disciplines: which waiting request a server serves next or drops, in worked examples. Each request takes one
 worker 1 s."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

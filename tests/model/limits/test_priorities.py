@@ -1,7 +1,5 @@
 """A free worker takes the most important request that waits, and of equal ones the oldest."""
 
-from __future__ import annotations
-
 import time
 
 import pandas as pd

@@ -1,7 +1,5 @@
 """Helpers for worked examples with a few requests at one server."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 

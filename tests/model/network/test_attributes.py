@@ -1,7 +1,5 @@
 """The hosts, coordinates and misspelt attributes of a graph, from Python and from a file."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

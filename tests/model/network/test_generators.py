@@ -1,7 +1,5 @@
 """Topologies by name: sizes, degrees and lengths as their papers give them."""
 
-from __future__ import annotations
-
 import networkx as nx
 import pytest
 

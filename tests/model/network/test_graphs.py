@@ -1,7 +1,5 @@
 """Graphs of networkx in scenarios, and files that are no graphs."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import networkx as nx

@@ -1,7 +1,5 @@
 """The graphs of other tools are read as they are meant, or a note names what is not read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import networkx as nx

@@ -1,7 +1,5 @@
 """Routes against networkx, before and after links fail and come back; ties as documented."""
 
-from __future__ import annotations
-
 import itertools
 
 import networkx as nx

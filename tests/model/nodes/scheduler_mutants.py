@@ -1,8 +1,6 @@
 """Mutants of CPU quotas, weights and time slices, each with the test that must catch it. Run with
 NUMBA_DISABLE_JIT=1."""
 
-from __future__ import annotations
-
 import sys
 
 from tests.engine.mutation import plant_all

@@ -1,7 +1,5 @@
 """Clock drift: which clock governs which wait, and what a behaviour reads."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Warm-up by requests served, and boots that use CPU."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The default CPU sharing has no cliff where bursts become longer than a time slice."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Disks: worked examples with hand-calculated times."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

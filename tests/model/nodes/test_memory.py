@@ -1,7 +1,5 @@
 """Memory: OOM kills and restarts, in worked examples with hand-calculated times."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

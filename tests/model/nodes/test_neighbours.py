@@ -1,7 +1,5 @@
 """CPU pressure: noisy neighbours that compete for a node's cores."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

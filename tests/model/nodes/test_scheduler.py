@@ -1,7 +1,5 @@
 """CPU limits, requests and time slices, checked against worked examples and a stepwise model of Linux's rule."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Cold starts: worked examples with hand-calculated times, and what the random draws of a start depend on."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

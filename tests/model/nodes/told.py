@@ -1,7 +1,5 @@
 """Collect the outcome of each request of a model from the engine's trace."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path

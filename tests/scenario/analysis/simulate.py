@@ -1,7 +1,5 @@
 """Models of this folder and of texts, and short runs of them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

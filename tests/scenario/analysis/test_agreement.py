@@ -1,7 +1,5 @@
 """At negligible load, the predictions of `explain` match a simulation."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 

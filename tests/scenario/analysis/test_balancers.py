@@ -1,7 +1,5 @@
 """The warning of overload appears exactly where work piles up, whatever balances the calls to unequal instances."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

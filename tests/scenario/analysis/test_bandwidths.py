@@ -1,7 +1,5 @@
 """The analysis of bandwidths and disks agrees with the simulation: idle times, utilizations and the default drain."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """How many calls a full cache answers, against closed forms."""
 
-from __future__ import annotations
-
 from textwrap import dedent
 
 import pytest

@@ -1,7 +1,5 @@
 """`explain` says where long-lived connections end, and which probes are defaults."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

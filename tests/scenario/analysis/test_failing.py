@@ -1,7 +1,5 @@
 """Failures by design, and the attempts that they cost."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

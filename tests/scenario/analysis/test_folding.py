@@ -1,7 +1,5 @@
 """The groups into which the diagram of a large system is collapsed."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

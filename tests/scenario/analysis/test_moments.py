@@ -1,7 +1,5 @@
 """Means and variances of joins, chains and mixtures against closed forms."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """`explain` on networks: route latency as a sum over links, and link utilization, calculated by hand."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

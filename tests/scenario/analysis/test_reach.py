@@ -1,7 +1,5 @@
 """Which instances calls reach in a healthy system, and the resulting times and shares, calculated by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.scenario.analysis import Explanation, explain

@@ -1,7 +1,5 @@
 """The saturation load is the load at which simulated throughput stops growing."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.scenario.analysis import explain

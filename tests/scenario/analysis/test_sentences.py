@@ -1,7 +1,5 @@
 """What an explanation says in words, and how it prints."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The analysis says that it leaves out slow start wherever a run may show it."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.scenario import load_text

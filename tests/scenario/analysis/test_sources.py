@@ -1,7 +1,5 @@
 """What sources ask for: open rates and their peaks, closed users and their bounds."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

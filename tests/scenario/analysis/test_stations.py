@@ -1,7 +1,5 @@
 """Stations, spreads and the saturation load."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from textwrap import dedent

@@ -1,7 +1,5 @@
 """`explain` shows the system as it was built, so that a model that differs from its intent can be noticed."""
 
-from __future__ import annotations
-
 from functools import cache
 from typing import Any, get_type_hints
 

@@ -1,7 +1,5 @@
 """The architecture diagram: its layers and labels."""
 
-from __future__ import annotations
-
 import itertools
 
 import matplotlib.pyplot

@@ -1,7 +1,5 @@
 """Visit ratios: the traffic equations, including cycles, and the demands of handlers."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

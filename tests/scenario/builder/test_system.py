@@ -1,9 +1,8 @@
 """A `System` is an ordinary scenario, and the public functions accept Python's own values."""
 
-from __future__ import annotations
-
 import inspect
 import json
+from annotationlib import Format, get_annotations
 from datetime import timedelta
 from pathlib import Path
 
@@ -119,7 +118,7 @@ def test_a_range_is_any_collection(values) -> None:
 
 def test_every_function_with_a_scenario_declares_all_its_forms() -> None:
     functions = [value for name in sim.__all__ if inspect.isfunction(value := getattr(sim, name))]
-    declared = {function.__annotations__.get("scenario") for function in functions}
+    declared = {get_annotations(function, format=Format.STRING).get("scenario") for function in functions}
     assert {None, "ScenarioLike"} <= declared <= {None, "ScenarioLike", "ScenarioLike | Results", "ScenarioLike | None"}
 
 

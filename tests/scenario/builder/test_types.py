@@ -1,7 +1,5 @@
 """mypy and pyright accept the manual's Python, and reject misspelled names."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

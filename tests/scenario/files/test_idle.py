@@ -1,7 +1,5 @@
 """Lines without effect: the scenario runs with a note, which is an error in strict mode."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """Every invalid scenario gives exactly the error messages that its comments expect."""
 
-from __future__ import annotations
-
 import os
 import re
 

@@ -1,7 +1,5 @@
 """Every scenario of `valid/` loads, and resolves to what its comments say, as Python about its model `m`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

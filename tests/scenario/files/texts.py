@@ -4,8 +4,6 @@ A file with a shell has it first, with a line `…` where each scenario has line
 the name and the claim, one more comment for each further claim, and the lines.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -3,8 +3,6 @@
 A case is found by the key's name in the inventory of `test_inert.py`: `RunForm.drain`, `distribution.uniform.low`.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.distributions.percentiles import SHARES

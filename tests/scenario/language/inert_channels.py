@@ -1,7 +1,5 @@
 """Cases for the keys of channels: a pipeline whose second stage is too slow."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 PIPELINE = """\

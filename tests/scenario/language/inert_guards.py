@@ -1,7 +1,5 @@
 """Two ways to write each parameter of breakers and of ejection, which give different results."""
 
-from __future__ import annotations
-
 EJECTING = """\
 scenario: s
 run: {duration: 2s, warmup: 400ms, drain: 1s, window: 500ms}

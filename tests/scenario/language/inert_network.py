@@ -1,7 +1,5 @@
 """Cases for the keys of networks: links, racks, regions, and topologies that are graphs."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import NARROW, SYSTEM, Case, case
 
 GRAPH = """\

@@ -1,7 +1,5 @@
 """Cases for probes, the end of pods, and autoscalers."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 PROBED = """\

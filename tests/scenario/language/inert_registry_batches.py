@@ -1,7 +1,5 @@
 """Cases for batches at a server, and for the requests that a slowdown counts."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 SYSTEM = """\

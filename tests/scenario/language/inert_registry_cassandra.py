@@ -1,7 +1,5 @@
 """Cases for `cassandra`, and for the `lag` and the fault `replica_lag` of PostgreSQL replicas."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case, entry, faults
 
 SYSTEM = """\

@@ -1,7 +1,5 @@
 """Cases for tenants, poisonous requests, long-lived connections and the load on registries."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 from tests.scenario.language.inert_registry_effects import cases
 

@@ -1,7 +1,5 @@
 """Cases for the cost of one query, and for cached blocks."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 TEXT = """\

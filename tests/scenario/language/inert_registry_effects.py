@@ -1,7 +1,5 @@
 """Cases for effects, idempotency keys, outboxes, sagas and two-phase commits."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 SYSTEM = """\

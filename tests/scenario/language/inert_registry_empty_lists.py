@@ -1,7 +1,5 @@
 """Cases for `ignore_empty`, which every kind of registry has."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 from tests.systems.registries.test_empty_lists import REGISTRIES, scenario_text
 

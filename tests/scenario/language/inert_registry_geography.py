@@ -1,7 +1,5 @@
 """Cases for locations, latency matrices, tiers of caches and read models."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import SYSTEM, Case, case
 from tests.scenario.language.inert_network import GRAPH
 from tests.scenario.language.inert_registry_effects import cases

@@ -1,7 +1,5 @@
 """Cases for kinds of job, delayed retries, batches and concurrent consumers."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 TEXT = """\

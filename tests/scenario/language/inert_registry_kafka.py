@@ -1,7 +1,5 @@
 """Cases for `stores: {log: kafka}`, its topics and their consumers."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 LOGGED = """\

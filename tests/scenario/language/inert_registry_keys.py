@@ -1,7 +1,5 @@
 """Cases for named keys, tables, rollbacks and the placement of primaries."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import PLAIN, Case, case
 
 KEYED = """\

@@ -1,7 +1,5 @@
 """Cases for locks, what they protect, and the stores that keep them."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 LOCKED = """\

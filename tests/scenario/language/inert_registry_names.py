@@ -1,7 +1,5 @@
 """Cases for service discovery without a dedicated registry: names, health checks and graceful stops."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 from tests.scenario.language.inert_registry_locks import LOCKED
 

@@ -1,7 +1,5 @@
 """Cases for the keys of `outages`."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, entry
 from tests.scenario.language.inert_registry_effects import cases
 

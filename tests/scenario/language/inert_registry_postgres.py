@@ -1,7 +1,5 @@
 """Cases for `postgres`: its replicas, what commits wait for, and Patroni."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 DATABASE = """\

@@ -1,7 +1,5 @@
 """Cases for queues: `stores: {jobs: rabbitmq}`, `publish` and `consume`."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import case
 
 QUEUED = """\

@@ -1,7 +1,5 @@
 """Cases for service discovery through Redis."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 FOUND = """\

@@ -1,7 +1,5 @@
 """Cases for Redis as a store, and for calls that keep their answers in it."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 CACHED = """\

@@ -1,7 +1,5 @@
 """Cases for placement by region, the edge, refills and the defaults of traffic."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 TEXT = """\

@@ -1,7 +1,5 @@
 """Cases for shards, resharding, `scatter` and `broadcast`."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import CALLING, REGIONS, Case, case, policy
 
 SHARDED = """\

@@ -1,7 +1,5 @@
 """Cases for `stores: {jobs: sqs}`."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import case
 
 QUEUED = """\

@@ -1,7 +1,5 @@
 """Cases for the initial data of stores, and for their limits on the data of processes."""
 
-from __future__ import annotations
-
 import re
 
 import sim

@@ -1,7 +1,5 @@
 """Cases for transactions in `postgres`, and for mutexes."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 SYSTEM = """\

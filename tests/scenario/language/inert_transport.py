@@ -1,7 +1,5 @@
 """Cases for the keys of transports: links that lose and are narrow, servers that die and come back."""
 
-from __future__ import annotations
-
 from tests.scenario.language.inert_cases import Case, case
 
 WIRED = """\

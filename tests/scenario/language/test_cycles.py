@@ -1,7 +1,5 @@
 """Detection of call cycles that are certain and therefore never end."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.errors import ScenarioErrors

@@ -1,7 +1,5 @@
 """`docs/reference/scenario/` names every key and every registered kind, and its examples load."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

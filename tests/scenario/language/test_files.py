@@ -1,7 +1,5 @@
 """Files that are not scenarios are refused quickly, with a clear error and no side effects."""
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Included files: merged as patches, bounded, and blamed by their own name and line."""
 
-from __future__ import annotations
-
 import json
 import os
 import pickle

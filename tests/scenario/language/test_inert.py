@@ -3,8 +3,6 @@
 The inventory is generated from the forms and the registries, so that a key without a case here is a failure.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence

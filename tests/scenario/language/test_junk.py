@@ -1,7 +1,5 @@
 """Fuzz tests: loading any text yields a scenario or a readable error, never another exception."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from typing import Any

@@ -1,7 +1,5 @@
 """A patch that names a different kind replaces the old value; a patch of the same kind is merged into it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The same measurements give the same latencies in every layout, and dsim says what it read and what is missing."""
 
-from __future__ import annotations
-
 from itertools import combinations, product
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Latencies from cities, coordinates, maps and measured matrices."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import networkx as nx

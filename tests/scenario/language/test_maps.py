@@ -1,7 +1,5 @@
 """A map gives the same network in GML as in GraphML."""
 
-from __future__ import annotations
-
 from itertools import product
 from pathlib import Path
 

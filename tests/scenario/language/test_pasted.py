@@ -1,7 +1,5 @@
 """Scenario files keep their meaning when editors, chats, wikis and word processors alter their formatting."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Instances are spread evenly over nodes and zones, and adding a service moves none of those before it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import product
 

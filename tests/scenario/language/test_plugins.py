@@ -1,7 +1,5 @@
 """Scenarios refer by name to policies and behaviours from a user's plugin file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Of two mutually exclusive policies the more specific one wins, and a default applies wherever it can."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.model import CallPolicy

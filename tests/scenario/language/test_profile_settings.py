@@ -3,8 +3,6 @@
 The comments name the product's own settings. The `sources` of a profile say where they are documented.
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import fields, is_dataclass
 

@@ -1,7 +1,5 @@
 """Profiles give a service the defaults of a product, and the scenario's own keys override them."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

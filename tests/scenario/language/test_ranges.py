@@ -1,7 +1,5 @@
 """Parsing of value ranges."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

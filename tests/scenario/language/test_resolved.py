@@ -1,7 +1,5 @@
 """The resolved model as plain data: complete, explicit in its units, and nothing but data."""
 
-from __future__ import annotations
-
 import dataclasses
 import inspect
 import json

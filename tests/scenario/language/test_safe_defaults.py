@@ -1,7 +1,5 @@
 """Defaults do not invent bursts or failures: closed-loop users, outside providers, and the drain of a run."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """The JSON schema is complete, accepts valid scenarios and plugin names, and rejects most invalid scenarios."""
 
-from __future__ import annotations
-
 import json
 import re
 from functools import cache

@@ -1,7 +1,5 @@
 """Alternative spellings of quantities and names: unambiguous ones are accepted, ambiguous ones are rejected."""
 
-from __future__ import annotations
-
 import re
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The fast and the full parser agree on values, line numbers and errors, also for malformed files."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """Parsing and formatting of quantities: accepted forms, round trips and error messages."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 

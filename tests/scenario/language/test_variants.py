@@ -1,7 +1,5 @@
 """Merge patches (RFC 7396), section replacement, overrides, and the location that their errors report."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What a capacity search reports in addition to the load."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The search for the smallest sufficient size, in systems where the answer is known."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The loads that a capacity search tries, on systems with closed-form results."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

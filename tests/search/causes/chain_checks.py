@@ -1,7 +1,5 @@
 """Oracles for any explanation: its events are in the run's log, and its fixes keep what the design has."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """A small system for each reason for which a request can fail, and the words that must name that reason."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 from typing import NamedTuple

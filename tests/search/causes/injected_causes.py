@@ -1,7 +1,5 @@
 """Generate healthy systems with one culprit anywhere: `python -m tests.search.causes.injected_causes 100`."""
 
-from __future__ import annotations
-
 import sys
 from random import Random
 

@@ -1,7 +1,5 @@
 """Score explanations on generated systems with planted causes: `python -m tests.search.causes.planted COUNT FIRST`."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections import Counter

@@ -1,7 +1,5 @@
 """One way to plant each mechanism in a healthy system. A plant changes the service of its `Site`, or its caller."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from random import Random

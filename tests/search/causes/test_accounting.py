@@ -1,7 +1,5 @@
 """The accounting reads every scenario that the language allows, and its relaxations are valid changes."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 from pathlib import Path

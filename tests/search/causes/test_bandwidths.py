@@ -1,7 +1,5 @@
 """`Why` and `Fix` change the key that limits a transfer or a disk."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Small systems whose cause is known. The header of each file in `cases` gives the right answer."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The root-cause sentence, checked against systems whose cause is known."""
 
-from __future__ import annotations
-
 import re
 from random import Random
 

@@ -1,7 +1,5 @@
 """`Why` tells what happened, and `Fix` offers standard remedies."""
 
-from __future__ import annotations
-
 import math
 import re
 from dataclasses import asdict, replace

@@ -1,7 +1,5 @@
 """A fix wins on the runs that its table shows, does the same work, has legal values, and starts at the holder."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

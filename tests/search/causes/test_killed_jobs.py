@@ -1,7 +1,5 @@
 """Jobs that are killed when their instance stops have an outcome, a cause and a fix."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

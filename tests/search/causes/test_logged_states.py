@@ -1,7 +1,5 @@
 """Without any rerun, the chain has the logged states of registries and balancers, and nothing that was not logged."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Every mechanism is accounted for, and is found when it is planted in an ordinary system."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.accounting.registry import mechanisms

@@ -1,7 +1,5 @@
 """Properties of verdicts and fixes, over the gallery and generated systems."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """A failure keeps its reason up to the user's request, and `Why` and the count of failures name it."""
 
-from __future__ import annotations
-
 import inspect
 import re
 from pathlib import Path

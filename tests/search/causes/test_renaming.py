@@ -1,7 +1,5 @@
 """The names of services do not decide what `Why` says."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Every key that declares a kind of setting is found in a scenario, and gets its remedies with legal values."""
 
-from __future__ import annotations
-
 from typing import get_args
 
 import pytest

@@ -1,7 +1,5 @@
 """`Why`, `select` and `explain` know the same limits on throughput."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

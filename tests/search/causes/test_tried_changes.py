@@ -1,7 +1,5 @@
 """Reruns say what they changed and measured. A fix is an ordinary variant, and free ones come first."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import asdict

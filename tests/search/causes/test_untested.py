@@ -1,7 +1,5 @@
 """`--why` states no cause that a rerun has not tested, and each fix states the cost of its own change."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """For each challenge, a reference solution, and tempting wrong ones with the reason for which each must fail."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 BUDGET = "budget: cost"

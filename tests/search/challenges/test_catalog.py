@@ -1,7 +1,5 @@
 """Each challenge passes its reference solution, and fails the tempting wrong ones for the right reason."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """A lecturer's own challenge: its file, the rules for solutions, the grading of a folder, and predictions."""
 
-from __future__ import annotations
-
 import csv
 import shlex
 from pathlib import Path

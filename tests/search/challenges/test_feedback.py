@@ -1,7 +1,5 @@
 """What a student learns during the grading, and after it."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Coding labs: each passes its reference solution and fails tempting wrong ones, and code runs only on request."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Search each challenge's allowed changes: every solution that passes must apply what the challenge teaches."""
 
-from __future__ import annotations
-
 import mmap
 import sys
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """`advise` finds optima that are known from queueing theory, and claims no more than it confirmed."""
 
-from __future__ import annotations
-
 import json
 from concurrent.futures import ThreadPoolExecutor
 

@@ -1,7 +1,5 @@
 """`break` finds thresholds that are known from queueing theory, and tells a collapse from a slow recovery."""
 
-from __future__ import annotations
-
 import json
 import math
 from concurrent.futures import ThreadPoolExecutor

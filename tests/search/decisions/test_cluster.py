@@ -1,7 +1,5 @@
 """The searches give the same answers on a Dask cluster as in one process."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

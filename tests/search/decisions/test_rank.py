@@ -1,7 +1,5 @@
 """`rank` gives the effects of a tandem of M/M/1 queues, whose derivatives are known."""
 
-from __future__ import annotations
-
 import json
 import math
 

@@ -1,7 +1,5 @@
 """Lint rules and analyses count only the attempts that the model makes."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

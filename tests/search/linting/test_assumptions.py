@@ -1,7 +1,5 @@
 """`dsim lint` separates proven findings from assumptions, and gives the same findings on every machine."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import time

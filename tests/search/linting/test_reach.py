@@ -1,7 +1,5 @@
 """Lint follows only the calls that a request can make, and spends its budget on trials that fit."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import sim

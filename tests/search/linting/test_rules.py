@@ -1,7 +1,5 @@
 """Each lint rule finds its weakness, and stops finding it once the fix is applied. Mutated rules are caught."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from types import SimpleNamespace
 

@@ -1,7 +1,5 @@
 """Test system whose workers compete for a lock, and helpers that read its log."""
 
-from __future__ import annotations
-
 import pandas as pd
 
 from sim.engine import Simulation

@@ -1,7 +1,5 @@
 """Locks of etcd's concurrency package: ownership, handover, and the behaviour of a paused holder."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import pytest

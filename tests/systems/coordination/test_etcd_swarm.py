@@ -3,8 +3,6 @@
 The seed determines the faults and everything else. Replay with `swarm(SEED).run.violations`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import pytest

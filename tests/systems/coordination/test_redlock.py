@@ -1,7 +1,5 @@
 """Redlock, sentence by sentence of redis.io's "Distributed Locks with Redis", and what is wrong with it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import pairwise
 

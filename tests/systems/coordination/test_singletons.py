@@ -1,7 +1,5 @@
 """Leader election among the instances of a service: handover, standbys and former leaders."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Guards and nested locks in the steps of a lock, and locks that are taken outside entry handlers."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """A handler that holds a lock when the run ends is closed silently."""
 
-from __future__ import annotations
-
 import gc
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """Run one coroutine as a process."""
 
-from __future__ import annotations
-
 import sim
 from sim.engine import Simulation
 from sim.engine.observed.processes import WARNING

@@ -1,7 +1,5 @@
 """Random sequences of all supported Redis commands, on two connections and with a subscriber and a watcher."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

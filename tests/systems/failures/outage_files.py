@@ -1,7 +1,5 @@
 """A scenario whose fault reads a file of outages."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import sim

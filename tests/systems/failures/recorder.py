@@ -1,7 +1,5 @@
 """A fake cluster that only records the actions requested of it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """Chaos faults: sampling from a seed, replay, and export as explicit faults."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The beta-factor model of common-cause failures: failure rates, the shared fraction, and availability."""
 
-from __future__ import annotations
-
 from itertools import takewhile
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The fault `errors`: instances that fail fast."""
 
-from __future__ import annotations
-
 import json
 import math
 

@@ -1,7 +1,5 @@
 """The actions that each kind of fault applies to the running system, and how they are undone."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Graceful shutdown: a process keeps serving while it drains, then exits and is restarted."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

@@ -1,7 +1,5 @@
 """A fault on a built-in part has the note "No effect" exactly if the run with it equals the run without it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 

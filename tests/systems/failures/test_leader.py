@@ -1,7 +1,5 @@
 """Faults that target the current leader work the same under every kind of registry."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

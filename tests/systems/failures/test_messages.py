@@ -5,8 +5,6 @@ b. Handlers take 200 ms, a message 10 ms within a zone and 50 ms across; nobody 
 own zone ends after 220 ms, one to the other after 300 ms.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """A plain `mtbf` is the mean of an exponential distribution; a plain `mttr` is constant."""
 
-from __future__ import annotations
-
 from datetime import timedelta
 from pathlib import Path
 

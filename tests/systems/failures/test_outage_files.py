@@ -1,7 +1,5 @@
 """How a file of outages is read: layouts, times, filters, targets, and the errors for invalid rows."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from pathlib import Path

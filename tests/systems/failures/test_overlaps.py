@@ -1,7 +1,5 @@
 """Scheduled faults may overlap: crashes nest, and a fault that outlasts a crash still has its effect."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

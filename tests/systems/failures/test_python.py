@@ -1,7 +1,5 @@
 """Faults from Python: the example of docs/reference/scenario/failures.md does what it says."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Recorded outages are replayed or resampled in weeks, and behave like other data files in runs and saved results."""
 
-from __future__ import annotations
-
 import math
 import shutil
 from itertools import islice

@@ -1,7 +1,5 @@
 """Recorded outages in the long run: the independent faults beside them, and records that are shorter than a period."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """`replica_lag` delays the replay at a database's replicas, and nothing else."""
 
-from __future__ import annotations
-
 import asyncio
 
 import numpy as np

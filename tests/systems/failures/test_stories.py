@@ -3,8 +3,6 @@
 One request is sent per second from 1 s on, round robin across the instances.
 """
 
-from __future__ import annotations
-
 import pytest
 
 from sim.scenario import load_text

@@ -1,7 +1,5 @@
 """Chaos of every kind on systems of every transport: no run breaks an invariant, and nothing dead answers."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Faults name what people name: services, groups of nodes, leaders, followers and their machines."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

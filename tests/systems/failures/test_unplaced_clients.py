@@ -1,7 +1,5 @@
 """A network fault with an open end affects clients alike, with and without `from`."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Small Maelstrom nodes: a library with module-level state, and the programs that use it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import dedent
 

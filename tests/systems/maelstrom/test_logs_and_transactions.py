@@ -1,7 +1,5 @@
 """The workloads kafka, txn-rw-register and txn-list-append accept correct servers, and name each planted bug."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter, defaultdict
 from copy import deepcopy

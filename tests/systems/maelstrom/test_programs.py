@@ -1,7 +1,5 @@
 """Unmodified programs run in simulated time, and their mistakes get clear errors."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

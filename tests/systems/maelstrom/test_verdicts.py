@@ -1,7 +1,5 @@
 """Workloads, services and the command, against Maelstrom cb7f072."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from random import Random

@@ -1,7 +1,5 @@
 """Go programs for wasip1 run in simulated time, repeatably and without access to the machine."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

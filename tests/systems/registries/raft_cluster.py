@@ -1,7 +1,5 @@
 """Five Raft members on five nodes, and clients in their processes: a small system built in Python."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from typing import Any

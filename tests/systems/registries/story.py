@@ -1,7 +1,5 @@
 """Helpers that run one system under a registry and query its journal."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Invariant checks do not change a run, although members deliver messages by a shortcut without them."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.engine import Run, simulate

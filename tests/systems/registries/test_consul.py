@@ -1,7 +1,5 @@
 """Timing of service discovery with `consul`. Expected values are derived from the timers in its source code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from math import log10

@@ -1,7 +1,5 @@
 """Consul's DNS interface. Expected values are derived from the TTL and from `agent/dns.go`."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

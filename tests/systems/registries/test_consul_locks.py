@@ -1,7 +1,5 @@
 """Timing of Consul's locks. Expected values are derived from the timers in its source code."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Consul under random faults: invariants hold, and all clients rediscover all instances after the faults end."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import numpy as np

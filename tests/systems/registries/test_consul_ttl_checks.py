@@ -1,7 +1,5 @@
 """Consul's TTL checks. Expected values are derived from `CheckTTL` in `agent/checks/check.go`."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """A probe that names no endpoint needs a worker, but runs none of the service's steps."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """`dns`: times from the rules of resolvers and clients (RFC 1034, RFC 2308; the clients' documents)."""
 
-from __future__ import annotations
-
 import numpy as np
 import pandas as pd
 import pytest

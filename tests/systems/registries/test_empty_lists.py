@@ -1,7 +1,5 @@
 """`ignore_empty`: clients keep their last instances when a registry lists none."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Envoy's active health checks, rule by rule (health_checker_base_impl.cc), and their fast-forwarding."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Timing of service discovery with `etcd`. Expected values are derived from the timers in its source code."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """etcd's lessor, rule by rule (`lease/lessor.go` of 3.4 and 3.5)."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.systems.registries.etcd.state import (

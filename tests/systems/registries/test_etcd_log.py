@@ -1,7 +1,5 @@
 """Scenario reads and writes on an etcd cluster: the kernel replicates them, and Raft elects the leader."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import pytest

@@ -1,7 +1,5 @@
 """Timing of service discovery with `eureka`. Expected values are derived from the timers in its source code."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

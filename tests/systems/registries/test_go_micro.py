@@ -1,7 +1,5 @@
 """`go_micro`: client caches that are up to a minute old. Expected values are derived from its timers."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Gossip over the simulated network: crashes, graceful leaves, restarts, partitions and pauses of hosts."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Health checks of HAProxy 2.6: their timing, and their effect on a client's view."""
 
-from __future__ import annotations
-
 import pandas as pd
 import pytest
 

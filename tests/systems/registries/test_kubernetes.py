@@ -1,7 +1,5 @@
 """Pod readiness with `kubernetes`. Expected values are derived from the timers in its source code."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from functools import cache
 from typing import Any

@@ -1,7 +1,5 @@
 """Each service chooses its own discovery, and users enter at the nearest region with every kind."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

@@ -1,7 +1,5 @@
 """Every periodic timer starts at its own random phase, drawn from the seed (docs/reference/registries.md)."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from typing import Any
 

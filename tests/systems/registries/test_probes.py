@@ -1,7 +1,5 @@
 """Liveness and startup probes, and the end of a pod, by the kubelet's rules. Times are worked out by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Raft members as simulated processes, under crashes, partitions, slow disks and pauses."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import fields
 

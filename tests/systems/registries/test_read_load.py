@@ -1,7 +1,5 @@
 """Reads and watches of etcd and Consul use the CPU of the member that serves them."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Each service's own readiness probe, by the kubelet's rules. Times are worked out by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Simulation

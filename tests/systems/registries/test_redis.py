@@ -1,7 +1,5 @@
 """`redis`: keys that expire, replicas that lag, sentinels that agree. Expectations follow from the timers."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Skipping the steady periods of sentinels and of HAProxy's checks saves their messages, and changes no timing."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """Clients from several regions: they enter at the nearest healthy one, and move as DNS lets them."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -4,8 +4,6 @@ The rules are those of `node_lifecycle_controller.go` (kubernetes/kubernetes 0b1
 `DefaultTolerationSeconds`.
 """
 
-from __future__ import annotations
-
 from math import inf
 
 import pytest

@@ -1,7 +1,5 @@
 """One scheduler places the pods of rollouts, autoscalers, drains and lost nodes."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from typing import Any

@@ -1,7 +1,5 @@
 """The `static` registry: clients keep their initial server lists for the whole run."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import simulate

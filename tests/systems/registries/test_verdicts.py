@@ -1,7 +1,5 @@
 """Health verdicts match the counter in HAProxy's source code, for every sequence of probe results."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import product
 

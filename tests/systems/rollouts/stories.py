@@ -1,7 +1,5 @@
 """Small scenarios that roll out a new version of `api`, and helpers that query their journals."""
 
-from __future__ import annotations
-
 from sim.engine import Run, simulate
 from sim.model import Model
 from sim.scenario import load_text

@@ -1,7 +1,5 @@
 """Canary releases and A/B tests as in Flagger 1.44, in examples whose times are worked out by hand."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A rolling update as Kubernetes' Deployment controller does it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Roll-outs of consumers, of services that elect a leader, and of services whose callers use only some instances."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

@@ -1,7 +1,5 @@
 """Several rollouts of one service, rollbacks, new callees, and new code for a process."""
 
-from __future__ import annotations
-
 import asyncio
 from itertools import product
 

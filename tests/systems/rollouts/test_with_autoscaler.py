@@ -1,7 +1,5 @@
 """A roll-out while an autoscaler is at work: the controller starts and stops pods, the autoscaler says how many."""
 
-from __future__ import annotations
-
 from sim.engine import Run
 from tests.systems.rollouts.stories import released, story
 

@@ -1,7 +1,5 @@
 """Instance-hours, worked out by hand."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """The messages of every broker wake Lambda and Knative."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run, simulate

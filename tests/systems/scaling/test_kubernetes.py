@@ -1,7 +1,5 @@
 """Kubernetes' Horizontal Pod Autoscaler: its formula for desired replicas, and examples worked out by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any

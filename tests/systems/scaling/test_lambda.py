@@ -1,7 +1,5 @@
 """The function platform: one instance per concurrent request, cold starts, throttling and idle instances."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

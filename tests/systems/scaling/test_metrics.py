@@ -1,7 +1,5 @@
 """Autoscalers in a running system: on requests, workers and queues, and to zero. Times are worked out by hand."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Drains, disruption budgets and node scaling, against the rules of Kubernetes 1.35 and hand-worked examples."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Build and run small sharded systems."""
 
-from __future__ import annotations
-
 import sim
 from sim.engine import simulate
 from sim.systems.sharding.router import shard_maps

@@ -1,7 +1,5 @@
 """The ten questions about the chat system can be asked, here at a small scale."""
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """`scatter`, `broadcast`, and two-phase commits across shards."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

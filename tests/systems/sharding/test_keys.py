@@ -1,7 +1,5 @@
 """A call has one key, which every part reads, wherever it came from and however it travelled."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

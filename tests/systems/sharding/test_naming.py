@@ -1,7 +1,5 @@
 """A sharded part can be named wherever a plain one can, and its locks and idempotency keys move with its data."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Resharding copies at its rate, pauses only what moves, redirects old clients, and survives faults."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Requests reach the shards of their keys, and each shard has its own servers, policies and faults."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import numpy as np

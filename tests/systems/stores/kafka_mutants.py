@@ -4,8 +4,6 @@
 the exit status is 1 if one survives.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """Invariants of Kafka's messages that must hold at the end of every run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -4,8 +4,6 @@
 is 1 if one survives.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Callable
 from functools import partial, update_wrapper

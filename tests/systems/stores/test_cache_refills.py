@@ -3,8 +3,6 @@
 After n reads of k equally likely keys, a read hits with probability 1 - (1 - 1/k)^n.
 """
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """The protections of a shared cache against stampedes: the lock, stale responses, and jitter of the TTL."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

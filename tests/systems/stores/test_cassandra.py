@@ -1,7 +1,5 @@
 """The rules of `cassandra`: quorums, speculation, hints, read repair, hot keys and network partitions."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections import Counter

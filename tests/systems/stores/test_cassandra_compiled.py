@@ -1,7 +1,5 @@
 """Cassandra's compiled request path: its tables, and its agreement with a reference implementation."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 

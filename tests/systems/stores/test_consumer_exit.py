@@ -1,7 +1,5 @@
 """A consumer that exits on SIGTERM neither commits nor leaves its group."""
 
-from __future__ import annotations
-
 import sim
 from sim.answer.findings.queues import summarize_queues
 

@@ -1,7 +1,5 @@
 """What a store or a registry declares to shared code agrees with what it creates and serves."""
 
-from __future__ import annotations
-
 import inspect
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Kafka with random settings and faults: all messages are accounted for, and it recovers when the faults end."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

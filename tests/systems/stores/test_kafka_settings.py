@@ -1,7 +1,5 @@
 """A pasted Kafka setting takes effect, gets a note, or gets an error that says what to write instead."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.errors import ScenarioErrors

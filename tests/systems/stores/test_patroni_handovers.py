@@ -1,7 +1,5 @@
 """Patroni's store with three members, and its graceful shutdown."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -2,8 +2,6 @@
 4.1 (loop_wait 10 s, ttl 30 s, retry_timeout 10 s, 2 s for a member's status) and of its haproxy.cfg (3 s, fall 3,
 rise 2)."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from textwrap import dedent
 

@@ -1,7 +1,5 @@
 """Transactions of `postgres`: row and table locks, deadlocks, optimistic conflicts, and the connections they hold."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

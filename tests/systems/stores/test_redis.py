@@ -1,7 +1,5 @@
 """Redis as a cache between a service and its database. Eviction is validated in `tests/validation/real`."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import simulate

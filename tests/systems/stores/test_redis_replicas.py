@@ -1,7 +1,5 @@
 """Redis with replicas, sentinels, a cluster and locks, in examples whose numbers are worked out by hand."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

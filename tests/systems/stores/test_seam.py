@@ -1,7 +1,5 @@
 """A new folder under `sim/systems/stores` adds a complete store, without an entry in any central list."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """SQS: worked examples with hand-calculated times, by the rules of the AWS API reference and of ElasticMQ."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Generator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Stale reads at local, shared and HTTP caches, and their invalidation."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """Stale reads at PostgreSQL replicas, and the measure that reports them."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """A transaction holds one connection of its caller's pool, or one slot of its limit, from its start to its commit."""
 
-from __future__ import annotations
-
 import asyncio
 
 import pytest

@@ -1,7 +1,5 @@
 """Reads from replicas when there is none left."""
 
-from __future__ import annotations
-
 from sim.engine import simulate
 from sim.scenario import load_text
 

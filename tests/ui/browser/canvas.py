@@ -1,7 +1,5 @@
 """Gestures on the canvas, made with the mouse and the keyboard."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """One browser and one server for all tests. Each module writes its own scenario to the server's file."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Reading the picture in a browser tab."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Serve a site from a plain file server, and run Python in its worker."""
 
-from __future__ import annotations
-
 import inspect
 import json
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """A real browser tab with the page in it. Chromium has to be on the machine; Playwright drives it."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

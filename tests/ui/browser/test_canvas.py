@@ -1,7 +1,5 @@
 """Drawing a system on the canvas, in a real browser."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Charts draw only what was measured, their labels are readable, and a saved image equals the page."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import combinations
 from pathlib import Path

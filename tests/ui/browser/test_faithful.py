@@ -1,7 +1,5 @@
 """The picture agrees with the simulation: its arrows, its meters, and the messages that a partition blocks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 

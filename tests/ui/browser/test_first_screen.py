@@ -1,7 +1,5 @@
 """The first screen of the page and of a report shows the question and both designs, and nothing that did not happen."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

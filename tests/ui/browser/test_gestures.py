@@ -1,7 +1,5 @@
 """A gesture does what it says, or is refused in plain words."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Looking inside a system: the picture shows the event log, step by step."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The Python interface in a real JupyterLab. DSIM_SCREENSHOTS names a folder for a picture of each cell."""
 
-from __future__ import annotations
-
 import json
 import os
 import secrets

@@ -1,7 +1,5 @@
 """The view of machines and links: in reports, for the whole gallery, and on the canvas."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The system diagram stays legible for any number of machines and services, and marks the culprit."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Iterator

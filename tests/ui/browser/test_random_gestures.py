@@ -1,7 +1,5 @@
 """Random gestures change only what they point at, in the variants in scope, and Undo restores the text."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """A design review in the report and in the page: verdicts, parts, periods and the trace of a job."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A storefront whose `recommend` is too slow: a user finds the cause, tries a fix, and shares both."""
 
-from __future__ import annotations
-
 import io
 import json
 from collections.abc import Iterator

@@ -3,8 +3,6 @@
 Starting Pyodide takes seconds, so the tests share their visits.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess

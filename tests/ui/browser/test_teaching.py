@@ -1,7 +1,5 @@
 """The home page, a lesson and a coding lab of a site."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """A student's way through a lecturer's copy of the course, on a laptop and on a phone."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

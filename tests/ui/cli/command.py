@@ -1,7 +1,5 @@
 """Helpers that run a command and capture its output and exit status."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from functools import cache

@@ -1,7 +1,5 @@
 """Fixtures that run every test in its own working directory."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Describe tables, JSON documents and figures as lines of text that can be stored and compared."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from zlib import crc32
 

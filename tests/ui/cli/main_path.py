@@ -3,8 +3,6 @@
 `python -m tests.ui.cli.main_path` (`make digests`) renews the stored ones in `outputs/`.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

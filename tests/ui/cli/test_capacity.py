@@ -1,7 +1,5 @@
 """Output and exit status of `dsim capacity`."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The lines `Why` and `Fix` of `dsim run` and `dsim compare`, and the reruns behind them."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

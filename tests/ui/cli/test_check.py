@@ -1,7 +1,5 @@
 """`dsim check` in CI: one line per claim, exit statuses and JUnit XML."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from xml.etree import ElementTree

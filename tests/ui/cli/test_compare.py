@@ -1,7 +1,5 @@
 """Output of `dsim compare`: tables, verdicts, plots and exit status."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The default output of `run` and `compare` says which design is better, why, and when."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

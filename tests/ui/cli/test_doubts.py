@@ -1,7 +1,5 @@
 """`run` and `compare` print their doubts about a file before they simulate, and only once."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

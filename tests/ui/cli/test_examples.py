@@ -7,8 +7,6 @@
 ```text      what the README's Python example shows; see test_readme.py
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 import shutil

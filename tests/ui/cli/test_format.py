@@ -1,7 +1,5 @@
 """`dsim format` writes the canonical spelling, and `dsim explain` reports how it interpreted other spellings."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -4,8 +4,6 @@ It is counted in executed lines, for each function separately: in the total, a q
 until there are thousands of services. `python -m benchmarks.stages` also sees the work inside NumPy and the kernel.
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator

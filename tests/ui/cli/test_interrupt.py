@@ -1,7 +1,5 @@
 """Ctrl-C is handled even where Python would swallow the interrupt."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Output and exit status of `dsim lint`, and the findings that `dsim fit` prints at its end."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """`dsim list`: the gallery, and what the language offers."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

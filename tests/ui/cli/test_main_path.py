@@ -1,7 +1,5 @@
 """The examples of the README, the tutorials and the main guides print and plot the same as when they were stored."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -1,7 +1,5 @@
 """`dsim new`: a file that runs at once."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

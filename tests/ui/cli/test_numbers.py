@@ -1,7 +1,5 @@
 """Formatting of numbers for the terminal."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """What `pip install` brings: the package with its gallery and manual, and nothing else."""
 
-from __future__ import annotations
-
 import csv
 import subprocess
 import sys

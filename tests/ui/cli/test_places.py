@@ -1,7 +1,5 @@
 """An existing link, pipe or folder at an output path is written through or rejected, never replaced."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

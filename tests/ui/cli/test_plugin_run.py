@@ -1,7 +1,5 @@
 """Plugins from the command line: a user's policy and a user's behaviour, also in worker processes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

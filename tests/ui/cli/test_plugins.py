@@ -1,7 +1,5 @@
 """Plugins: loaded once, and clear about what is wrong with a file."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 

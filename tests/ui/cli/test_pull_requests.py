@@ -1,7 +1,5 @@
 """Two files are compared on the same requests, comments keep text as text, and the GitHub Action's steps run."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """The README's first commands and its Python example. `.ci/readme` runs the commands themselves."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

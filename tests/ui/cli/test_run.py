@@ -1,7 +1,5 @@
 """`dsim run`: output, exit status and files written."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """`dsim schema`, which writes the JSON schema for editors."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Output and exit status of `dsim states`."""
 
-from __future__ import annotations
-
 import json
 import re
 

@@ -1,7 +1,5 @@
 """The summary that `dsim run` prints, for runs with known results."""
 
-from __future__ import annotations
-
 import io
 import json
 import math

@@ -1,7 +1,5 @@
 """`dsim sweep`, and what docs/guide/sweeps.md shows of it."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Names and texts reach the terminal verbatim, and are never interpreted as markup or control sequences."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The pytest plugin: claims of scenario files as tests, for those who ask for it."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from pathlib import Path

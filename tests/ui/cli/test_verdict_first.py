@@ -1,7 +1,5 @@
 """`run` and `compare` print their verdict before they save or plot, and write their files even if nobody reads it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

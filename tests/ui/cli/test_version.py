@@ -1,7 +1,5 @@
 """What commands import: `dsim --version` and `import sim` nothing heavy, `dsim run` nothing that it does not need."""
 
-from __future__ import annotations
-
 import ast
 import subprocess
 import sys

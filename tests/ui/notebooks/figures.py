@@ -4,8 +4,6 @@ A figure is a number with decimals, a percentage, or a number with a unit. The c
 or were never computed. It cannot tell whether a figure is used for the right quantity, and it cannot read pictures.
 """
 
-from __future__ import annotations
-
 import re
 
 from nbformat import NotebookNode

@@ -1,7 +1,5 @@
 """The stored notebooks have the structure of a lecture, and their text agrees with their outputs."""
 
-from __future__ import annotations
-
 import re
 from itertools import pairwise
 

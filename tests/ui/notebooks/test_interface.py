@@ -1,7 +1,5 @@
 """The notebooks and their solutions teach the documented interface."""
 
-from __future__ import annotations
-
 import ast
 import re
 from pathlib import Path

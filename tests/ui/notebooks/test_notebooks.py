@@ -1,7 +1,5 @@
 """The notebooks run from top to bottom without an error or a warning, their sliders too."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Sliders show their result as an ordinary output, and replace it when they are moved."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any

@@ -1,7 +1,5 @@
 """A fake browser tab that calls the page's app in process, without a network."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """Helpers that simulate a state of the page."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

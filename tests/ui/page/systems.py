@@ -1,7 +1,5 @@
 """Generated systems of any size, for the tests and the benchmark of the system diagram."""
 
-from __future__ import annotations
-
 STOREFRONT = """\
 scenario: storefront
 run: {duration: 20s, warmup: 2s, replications: 1}

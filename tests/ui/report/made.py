@@ -1,7 +1,5 @@
 """Comparisons with known numbers, without any run."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The answer picture follows the scenario's question, and its title claims only what the verdicts support."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

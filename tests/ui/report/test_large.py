@@ -1,7 +1,5 @@
 """Of a system with many services, the screen and the report show those that matter."""
 
-from __future__ import annotations
-
 import re
 from io import StringIO
 

@@ -1,7 +1,5 @@
 """Results as a user of pandas, matplotlib, networkx and IPython expects them."""
 
-from __future__ import annotations
-
 import math
 from base64 import b64decode
 from html import unescape

@@ -1,7 +1,5 @@
 """The default plots show the values that the terminal states, on axes from which they can be read."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """In every plot that has a panel for each variant, the variants share their scale. No legend is clipped."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable

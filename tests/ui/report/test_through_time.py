@@ -1,7 +1,5 @@
 """The time series plot shows the rates and latencies of each window of a run."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The plot of views shows the service in which something happens."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

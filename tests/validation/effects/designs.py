@@ -1,7 +1,5 @@
 """Designs with business effects, safe and unsafe, and helpers to run them."""
 
-from __future__ import annotations
-
 import json
 
 import sim

@@ -1,7 +1,5 @@
 """Long-lived connections count towards connection limits and the load that balancers see."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

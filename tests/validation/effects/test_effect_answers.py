@@ -1,7 +1,5 @@
 """What users are told about effects: errors, timelines, and the price of a recommended retry."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Effects against closed forms. Each tolerance is four standard errors."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

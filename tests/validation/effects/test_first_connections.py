@@ -1,7 +1,5 @@
 """Long-lived connections start where their clients would have opened them."""
 
-from __future__ import annotations
-
 import pytest
 from scipy.stats import binom
 

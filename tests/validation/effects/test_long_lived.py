@@ -1,7 +1,5 @@
 """Long-lived connections: the time that clients spend disconnected, against closed forms."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

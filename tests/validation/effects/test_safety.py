@@ -1,7 +1,5 @@
 """Under random faults, safe designs never violate their rules, and each unsafe one does."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Shards, cells and shuffle sharding against their combinatorics."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """Sagas, keys and effects belong to their own item of a request, however the request splits, and across retries."""
 
-from __future__ import annotations
-
 import itertools
 from contextlib import suppress
 

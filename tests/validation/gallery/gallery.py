@@ -1,7 +1,5 @@
 """Helpers that run gallery scenarios with a shorter duration, and the references that they are checked against."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -3,8 +3,6 @@
 `python -m tests.validation.gallery.reverted_keys [NAME ...]` checks the gallery, or some of its scenarios.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Zones: measured availability against the k-of-n formula, or another model where that does not apply."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 

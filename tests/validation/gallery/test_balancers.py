@@ -1,7 +1,5 @@
 """What a balancer knows decides the latency; common random numbers tell close ones apart."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 
 import numpy as np

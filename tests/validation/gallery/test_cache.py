@@ -1,7 +1,5 @@
 """A cache takes three quarters of the load off the database; an empty cache causes a lasting overload."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import results

@@ -1,7 +1,5 @@
 """A bad version gets 5 % of the traffic for three Flagger intervals, but all of it after a rolling update."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.answer.findings.releases import ReleaseSummary, summarize_releases

@@ -1,7 +1,5 @@
 """Stages that hand over without a buffer block each other; a buffer of 16 gives most of the throughput back."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Waiting requests tie up threads; in an event loop, short computations queue behind long ones."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import longer_s, mean_of, results, utilization

@@ -1,7 +1,5 @@
 """An autoscaler saves a third of the instance-hours; a size for the mean fails at noon."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import results

@@ -1,7 +1,5 @@
 """A synchronous replica costs a round trip, and prevents the loss of writes on a partitioned primary."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine.measures.lost_writes import lost_writes

@@ -1,7 +1,5 @@
 """Cost and benefit of more etcd members: quorums follow the binomial distribution, elections etcd's timers."""
 
-from __future__ import annotations
-
 from math import comb
 
 import numpy as np

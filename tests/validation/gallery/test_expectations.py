@@ -1,7 +1,5 @@
 """What each scenario of the gallery expects is true, and `dsim check` finds so with its own budget."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """go-micro's caches: stale lists make a dead process costly, and fresh lists make a registry reset costly."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import results

@@ -1,7 +1,5 @@
 """The second core, the WaitGroup and the timeout of an HTTP service in Go."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.experiment import Results

@@ -1,8 +1,6 @@
 """A slow machine is worse than a dead one under round robin, but not under least-outstanding balancing (Huang et al.,
 HotOS 2017)."""
 
-from __future__ import annotations
-
 from functools import cache
 
 import numpy as np

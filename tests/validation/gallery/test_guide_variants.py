@@ -1,7 +1,5 @@
 """In the manual, each key that a variant changes has an effect, or the text says why not."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """With equally popular keys, the share of hits is the share of answers that fit into memcached's chunks."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import results

@@ -1,7 +1,5 @@
 """The gallery's LLM server schedules as its docstring says. Every step takes 1 s, plus 1 ms for each token."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A lock with a lease protects nothing by itself; a token that the resource checks does (Kleppmann 2016)."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.experiment import Results

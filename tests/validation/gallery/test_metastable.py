@@ -1,8 +1,6 @@
 """A database is slow for ten seconds, and retries keep it down indefinitely. Tests which fixes end the outage, and
 when."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import available, results

@@ -1,7 +1,5 @@
 """The gallery is found by name from any folder, and a person's own files come first."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """The times and failures of the network scenarios follow from their sizes and bandwidths."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

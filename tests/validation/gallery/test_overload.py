@@ -1,7 +1,5 @@
 """An overloaded service keeps its goodput at capacity only if it rejects excess requests immediately."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import results

@@ -1,7 +1,5 @@
 """Partitions: detection depends on the observer, and wasted work on the transport (Alquraan et al., OSDI 2018)."""
 
-from __future__ import annotations
-
 from math import sqrt
 
 import numpy as np

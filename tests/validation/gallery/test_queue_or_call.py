@@ -1,7 +1,5 @@
 """A call fails while its server is down; a queue keeps the work, with a delay that can be calculated."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Splitting into services adds a few milliseconds without faults, and multiplies the impact of a dead node."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.statistics import mean_estimate

@@ -1,8 +1,6 @@
 """The gallery's service discovery mechanisms, against values derived by hand from the documentation and source of the
 real systems. Means must agree within 5 %."""
 
-from __future__ import annotations
-
 import math
 from functools import cache
 

@@ -1,7 +1,5 @@
 """The results that are committed are what a run gives today, to the byte. Pictures depend on matplotlib's version."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Effect of timeouts, retries, connections and balancing when a host and a zone stop responding."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.experiment import Results

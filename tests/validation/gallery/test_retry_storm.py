@@ -1,7 +1,5 @@
 """Retries keep a service down after a spike if attempts × rate exceeds its capacity."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.gallery.gallery import available, results

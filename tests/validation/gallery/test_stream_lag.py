@@ -1,7 +1,5 @@
 """A click is late if its delay is longer than the rest of its window, and the grace."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """Dean & Barroso, "The Tail at Scale" (CACM 2013): rare slow answers are common in a fan-out, and a few copies help."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Every gallery scenario states its question, what to predict and what to look at."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.scenario.files.texts import data_of

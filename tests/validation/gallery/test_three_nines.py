@@ -1,7 +1,5 @@
 """Three nines: each cause costs its share of the time, unless the design survives it."""
 
-from __future__ import annotations
-
 import numpy as np
 import pandas as pd
 import pytest

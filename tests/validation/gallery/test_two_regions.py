@@ -1,7 +1,5 @@
 """Two regions: how long and which users call a dead region, and what a standby region costs without faults."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine.observed.run import Run

@@ -1,7 +1,5 @@
 """The mean latency of M/M/1 is S / (1 - load), and its latency is exponential."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

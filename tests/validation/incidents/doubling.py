@@ -3,8 +3,6 @@
 python -m tests.validation.incidents.doubling 0 48
 """
 
-from __future__ import annotations
-
 import copy
 import math
 import re

@@ -4,8 +4,6 @@ Only the text is read, so a figure is checked for the variant, subject and perio
 pattern here knows fails the test.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """Seeded small systems with incidents of every kind, and with overload but no incident."""
 
-from __future__ import annotations
-
 import numpy as np
 
 import sim

@@ -1,7 +1,5 @@
 """Scenarios whose output once had a false statement about time, and the measures of incidents in claims and sweeps."""
 
-from __future__ import annotations
-
 import math
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Each row and sentence about incidents and time is true of the variant, subject and period that it names."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

@@ -1,7 +1,5 @@
 """The output names the timers and limits that acted, with their origins."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

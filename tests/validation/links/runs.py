@@ -1,7 +1,5 @@
 """Small scenarios with one link between the zones a and b."""
 
-from __future__ import annotations
-
 import sim
 from sim.engine import Simulation
 

@@ -1,7 +1,5 @@
 """Generate systems on random topologies, with each store and each registry."""
 
-from __future__ import annotations
-
 import networkx as nx
 import numpy as np
 

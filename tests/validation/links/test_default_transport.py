@@ -1,7 +1,5 @@
 """The default transport follows TCP's rules, with or without a bandwidth."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

@@ -1,7 +1,5 @@
 """Disks: large operations are split into blocks, and IOPS let accesses overlap."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.links.runs import mean_s, run

@@ -1,7 +1,5 @@
 """On generated topologies, no link carries more than its bandwidth, bytes are conserved, and rates are max-min fair."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

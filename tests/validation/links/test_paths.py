@@ -1,7 +1,5 @@
 """Paths of several resources: hops, interfaces, racks, equal routes, failing switches and slow clients."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine.observed.link_usage import link_users

@@ -1,7 +1,5 @@
 """A proxy forwards a message while it receives it, so a transfer takes about as long as its slower leg."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest

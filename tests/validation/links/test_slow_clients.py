@@ -1,7 +1,5 @@
 """A slow client holds a blocking worker and counts against a proxy's total timeout, unless a buffer takes its bytes."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """Transfers and small messages on one path, against closed forms and the recordings in `real/data/links.json`."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """A bandwidth between two regions is one resource, which all pairs of their zones share."""
 
-from __future__ import annotations
-
 from itertools import product
 
 import pytest

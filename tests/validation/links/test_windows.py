@@ -1,7 +1,5 @@
 """The windows of paths and connections: an ample bandwidth changes nothing, and a full buffer delays every size."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -3,8 +3,6 @@
 Each function gets a generated system, and returns it in two forms. It may change its argument.
 """
 
-from __future__ import annotations
-
 from copy import deepcopy
 
 from tests.validation.neutral.systems import MEAN_BYTES, PROXIES, RATE

@@ -4,8 +4,6 @@ python -m tests.validation.neutral.compare 0 23             # all changes, on th
 python -m tests.validation.neutral.compare 0 23 proxy       # only those with this word in their name
 """
 
-from __future__ import annotations
-
 import sys
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Generate systems in two regions. Consecutive seeds take every profile and every transport in turn."""
 
-from __future__ import annotations
-
 import numpy as np
 import yaml
 

@@ -1,7 +1,5 @@
 """A change that leaves the real system alone moves throughput, failures and latency by at most 5 %."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.model.forms.clients import TRANSPORTS

@@ -1,7 +1,5 @@
 """Users and providers are outside the system: they are neither clients nor members of its registry."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

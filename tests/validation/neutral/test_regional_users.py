@@ -1,7 +1,5 @@
 """Neither the way of writing where users are, nor a failing registry that they do not use, changes what they get."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

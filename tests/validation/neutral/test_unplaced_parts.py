@@ -1,7 +1,5 @@
 """A part that a file does not place gets a position that a real system could have, and the output names it."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

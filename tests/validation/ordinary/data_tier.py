@@ -3,8 +3,6 @@
 Each function changes a finished tree with its own random numbers, so a new part leaves the rest of a system as it was.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Collection, Iterator
 from typing import Any

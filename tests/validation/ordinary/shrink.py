@@ -3,8 +3,6 @@
 Usage: `python -m tests.validation.ordinary.shrink SEED`
 """
 
-from __future__ import annotations
-
 import copy
 import sys
 import time

@@ -5,8 +5,6 @@ Each is drawn from a seed. Features come together as they do in practice; nothin
 python -m tests.validation.ordinary.systems 7        # prints system 7
 """
 
-from __future__ import annotations
-
 import copy
 import random
 import sys

@@ -3,8 +3,6 @@
 `make verify-bounds-1` to `make verify-bounds-4` each run a quarter of them.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

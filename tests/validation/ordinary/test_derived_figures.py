@@ -1,7 +1,5 @@
 """Derived figures agree with direct simulation, on systems with several traffic classes."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

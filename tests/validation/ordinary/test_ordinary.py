@@ -1,7 +1,5 @@
 """Ordinary systems with many features at once get an answer, and a true one. No system is refused."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Simulation, simulate

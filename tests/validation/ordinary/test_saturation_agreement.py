@@ -1,7 +1,5 @@
 """`run` and `explain` agree on the highest utilization in ordinary systems with several traffic classes."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -4,8 +4,6 @@ python -m tests.validation.ordinary.truths 1 200                          # seed
 NUMBA_BOUNDSCHECK=1 python -m tests.validation.ordinary.truths 1 200      # and checks each index of a table
 """
 
-from __future__ import annotations
-
 import io
 import sys
 import time

@@ -1,7 +1,5 @@
 """What must hold for any set of features. Each check raises an AssertionError whose text starts with its subject."""
 
-from __future__ import annotations
-
 import io
 import json
 import math

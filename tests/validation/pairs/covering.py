@@ -4,8 +4,6 @@ The rows are recorded in `rows.txt`, so that a new feature adds rows and changes
 get further rows by themselves. `python -m tests.validation.pairs.refusals` records those too.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Iterator
 from functools import cache
 from itertools import combinations

@@ -18,8 +18,6 @@ A dimension lists whole fragments under `features`. Its `fragment` is a template
 every other kind that the product registers, whose value is its name.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator
 from pathlib import Path

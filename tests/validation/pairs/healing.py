@@ -1,7 +1,5 @@
 """Whether a system heals after its faults: by comparison with its own run without them, or as an expected failure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from functools import cache
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Check the critical paths of a run that has followed every request against the run's own counters."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -3,8 +3,6 @@
 `python -m tests.validation.pairs.refusals` finds them, renews their list, and records the rows that cover all others.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Each reason in `expected_failures.yaml` is tested: its smallest row fails, and works once the cause is removed."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

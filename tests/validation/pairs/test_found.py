@@ -1,7 +1,5 @@
 """Small regression tests of the faults that the test of all pairs has found, and of their siblings."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.core.errors import ScenarioErrors

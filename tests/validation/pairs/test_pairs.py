@@ -1,7 +1,5 @@
 """Any two features work together on one request path, or the scenario is refused when it loads."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from itertools import combinations

@@ -1,7 +1,5 @@
 """The checks of a row fail when they should: an expected failure excuses little, and a relay may lose nothing."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.pairs.checks import accounts_of_run

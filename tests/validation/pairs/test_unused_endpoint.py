@@ -1,7 +1,5 @@
 """Adding an endpoint that nothing calls changes no figure of a system without faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import asdict
 

@@ -11,8 +11,6 @@ broadcast, which section 5.6 defines as one round to all others in parallel, tak
 already (the machine itself waits, as etcd does).
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Callable
 from itertools import count

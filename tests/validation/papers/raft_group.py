@@ -1,7 +1,5 @@
 """Raft members driven by hand: one alone, or a group whose messages a test delivers, holds back or loses."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 

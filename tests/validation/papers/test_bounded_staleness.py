@@ -8,8 +8,6 @@ In `wan`, each replica is in its own datacenter. Each read and each write begins
 the other two take 75 ms longer.
 """
 
-from __future__ import annotations
-
 from functools import cache
 from typing import NamedTuple
 

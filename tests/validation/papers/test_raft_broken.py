@@ -1,7 +1,5 @@
 """Raft mutants, and the claims of the paper and the thesis that catch them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

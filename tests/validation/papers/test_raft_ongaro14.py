@@ -1,8 +1,6 @@
 """Ongaro & Ousterhout, "In Search of an Understandable Consensus Algorithm", USENIX ATC 2014: each rule of figure 2 and
 sections 5.1–5.3, and figure 16. Beside this file: sections 5.4 to 8, and the thesis."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

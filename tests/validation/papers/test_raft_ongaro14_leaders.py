@@ -1,8 +1,6 @@
 """Ongaro's thesis, 2014: CheckQuorum (6.2), reads (6.4), PreVote (9.6) and the leader's parallel write (10.2.1), rule
 by rule."""
 
-from __future__ import annotations
-
 from sim.systems.protocols.raft.messages import VoteReply, VoteRequest
 from tests.validation.papers.raft_group import FIVE, Group, member, say, shielded, stored, time_out, wait
 from tests.validation.reference.raft import Append, AppendReply

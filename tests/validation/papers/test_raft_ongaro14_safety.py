@@ -1,7 +1,5 @@
 """Ongaro & Ousterhout, USENIX ATC 2014: safety (5.4), timing (5.6) and clients (8)."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.systems.protocols.raft import Message, RaftConfig

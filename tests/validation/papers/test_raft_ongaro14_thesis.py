@@ -1,8 +1,6 @@
 """Ongaro, "Consensus: Bridging Theory and Practice", Stanford 2014: leadership transfer (3.10) and disruptive servers
 (4.2.3), rule by rule. Beside this file: the other chapters."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.systems.protocols.raft.messages import TimeoutNow, VoteRequest

@@ -2,8 +2,6 @@
 DSN 2002), with what memberlist 0.5 and Lifeguard (2018) add: each claim with its section, and broken members that its
 test catches."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 from math import log

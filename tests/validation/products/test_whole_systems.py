@@ -1,7 +1,5 @@
 """Whole systems with Kubernetes and PostgreSQL that once got a misleading answer."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Classic bugs and their correct versions: edits and variants of the examples, and the switches of `planted/`."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any, NamedTuple

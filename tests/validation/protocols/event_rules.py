@@ -1,7 +1,5 @@
 """Rules that a detailed event log must obey. They read only the log, and yield each check with its result."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """A proxy that adds network latency to a local server."""
 
-from __future__ import annotations
-
 import queue
 import socket
 import threading

@@ -5,8 +5,6 @@
 It needs Celery, and a RabbitMQ of your own. `celery.yaml` describes the same system.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import random

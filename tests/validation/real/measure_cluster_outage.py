@@ -6,8 +6,6 @@
 Both print the seconds from the servers' return to the last failed write. Measuring takes four minutes.
 """
 
-from __future__ import annotations
-
 import random
 import signal
 import subprocess

@@ -5,8 +5,6 @@
 It needs `cc` and `node`. All servers are its own, on 127.0.0.1; the machine's resolver is neither asked nor changed.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import platform

@@ -5,8 +5,6 @@ python -m tests.validation.real.measure_cpu CGROUP > tests/validation/real/data/
 CGROUP is a new folder in a hierarchy of the version 1 controller `cpu`; it is made, and removed afterwards.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import platform

@@ -6,8 +6,6 @@
 Both write `data/duplicates.json`. The service has a pool of ten connections, and `duplicates.yaml` is its model.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

@@ -6,8 +6,6 @@ Each stage adds to `data/etcd-reads.json`. All members share the first core, and
 of a read comes from one saturated member, and that of a message from one client that reads at the leader.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -5,8 +5,6 @@
 Prints `data/failovers.csv`: writes that failed, and writes that were confirmed and are gone. It takes two minutes.
 """
 
-from __future__ import annotations
-
 import random
 import socket
 import subprocess

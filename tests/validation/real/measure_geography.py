@@ -6,8 +6,6 @@
 takes about three minutes and writes `data/geography.json`. `etcd` and `varnishd` must be on the path.
 """
 
-from __future__ import annotations
-
 import json
 import signal
 import socket

@@ -5,8 +5,6 @@ python -m tests.validation.real.measure_go GO CGROUP > tests/validation/real/dat
 GO is the program `go`; CGROUP is as in `measure_cpu.py`. It needs `node`, whose server listens on 127.0.0.1.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -7,8 +7,6 @@ GO is the program `go`. It takes grpc-go from GOPATH, by default from Debian's p
 All cases run side by side on 127.0.0.1, for about 7.5 minutes.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -4,8 +4,6 @@ pip install confluent-kafka
 python tests/validation/real/measure_kafka_producer.py     # writes data/kafka_producer.json
 """
 
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

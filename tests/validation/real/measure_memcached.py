@@ -5,8 +5,6 @@
 Writes `data/memcached.json`. It takes two minutes. If requests are more than a second late, the machine is too busy.
 """
 
-from __future__ import annotations
-
 import getpass
 import json
 import re

@@ -6,8 +6,6 @@ The file also keeps the forecast of `nginx-cache.yaml`, which is written before 
 whole seconds, so an entry lives up to 1 s longer than in the forecast; either way it expires once in a measurement.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import subprocess

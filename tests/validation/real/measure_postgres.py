@@ -7,8 +7,6 @@ Both servers run on this machine, as the user `nobody`, with their files in memo
 that is loaded before the C library's replaces `fdatasync`, which makes the disk the same on every machine.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -5,8 +5,6 @@
 The file also keeps the forecast of `postgres-locks.yaml`, which is written before the server starts.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import sys

@@ -5,8 +5,6 @@
 The file also keeps the forecast of `postgres-stale-reads.yaml`, which is written before the servers start.
 """
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -7,8 +7,6 @@ The consumer is behind a proxy that delays each byte by 10 ms in each direction.
 time drawn from an exponential law of mean 10 ms, then acknowledges it.
 """
 
-from __future__ import annotations
-
 import json
 import random
 import socket

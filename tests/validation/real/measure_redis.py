@@ -6,8 +6,6 @@
 Prints rows for `data/redis.csv`. It takes as long as the run of the scenario, a minute.
 """
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import sys

@@ -6,8 +6,6 @@
 It needs root and `ip`, for hosts in network namespaces of its own, and takes three minutes.
 """
 
-from __future__ import annotations
-
 import ctypes
 import json
 import os

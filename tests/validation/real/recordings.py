@@ -3,8 +3,6 @@
 README.md describes them.
 """
 
-from __future__ import annotations
-
 import csv
 import json
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Start real servers on loopback for the length of a test. A missing program skips the test, except in CI."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

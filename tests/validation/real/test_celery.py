@@ -1,7 +1,5 @@
 """Celery workers on RabbitMQ, with short jobs behind a burst of long ones; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from statistics import fmean

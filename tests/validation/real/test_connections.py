@@ -1,8 +1,6 @@
 """Validation against glibc's resolver, Node's idle connections, and the connection limits of PostgreSQL and PgBouncer;
 see README.md in this folder."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

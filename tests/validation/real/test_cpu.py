@@ -1,7 +1,5 @@
 """A CPU limit and CPython's global interpreter lock, against the measurements of `measure_cpu.py`."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

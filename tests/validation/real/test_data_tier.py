@@ -1,7 +1,5 @@
 """Locks and stale reads in PostgreSQL 15.18, and a stampede behind nginx 1.31.1; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Today's forecasts against the recordings of `measure_duplicates` and `measure_etcd_reads`."""
 
-from __future__ import annotations
-
 import json
 from statistics import median
 

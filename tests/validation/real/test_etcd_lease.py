@@ -5,8 +5,6 @@ interval that the simulation gives for a mean of 45 samples. Nothing is fitted: 
 from the half second after which the leader looks for leases that are over (`lease/lessor.go`).
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """What failovers of a real Redis cost its client; see the README beside this."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pandas as pd

@@ -1,7 +1,5 @@
 """etcd's write latency by the position of its leader, and an origin's load behind Varnish (`measure_geography.py`)."""
 
-from __future__ import annotations
-
 import json
 
 import pytest

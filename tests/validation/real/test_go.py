@@ -1,7 +1,5 @@
 """Go's scheduler, against what `measure_go.py` measured."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The time until grpc-go's clients succeed again after an outage: recorded, forecast beforehand, and simulated now."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -4,8 +4,6 @@ Measured (first 30 s left out), latency in ms: round robin mean 163.7, p50 114, 
 287, 435. To hold: means within 2 ms, p95 and p99 within 5 %.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path

@@ -9,8 +9,6 @@ To hold: the measured mean lies inside the 99 % prediction interval that the sim
 samples. How many times the process was stopped is not told; the interval is for as many as the kills, the narrowest.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A real producer of Kafka, librdkafka 2.16, with a mock broker; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 `python -m tests.validation.real.test_kafka_published` prints all rows, also those that miss.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from functools import cache, partial

@@ -1,8 +1,6 @@
 """The models make the same decisions as real client libraries on several hundred calls; see README.md in this
 folder."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from functools import partial

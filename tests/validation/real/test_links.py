@@ -1,7 +1,5 @@
 """Transfers against Linux's TCP (docs/reference/accuracy.md). `links/measure.py` has the method."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from statistics import median

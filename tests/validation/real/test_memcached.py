@@ -1,7 +1,5 @@
 """The chunks, the number of items and the hits of real memcached servers; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What the loss of each role costs the clients of a real Patroni cluster; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

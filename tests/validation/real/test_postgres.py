@@ -1,7 +1,5 @@
 """PostgreSQL 17.10 with a standby: throughput against the number of clients; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -4,8 +4,6 @@ DSIM_SEQUENCES sets the number of random schedules. DSIM_HERMITAGE names the fil
 Hermitage, whose schedules are then compared too.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """Design questions with profiles, against real proxies and servers (docs/reference/accuracy.md)."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """HAProxy's and nginx's rules against what they did, replayed arrival by arrival; see the README beside this."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path

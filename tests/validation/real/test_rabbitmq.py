@@ -3,8 +3,6 @@
 To hold: throughput within 15 % for each prefetch, and exactly as many redeliveries.
 """
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

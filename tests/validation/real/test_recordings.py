@@ -1,7 +1,5 @@
 """Forecasts from the recordings of real systems, against what these systems then did (see README.md)."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

@@ -1,7 +1,5 @@
 """The hit ratio of real Redis servers, on the same keys; see the README beside this."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -3,8 +3,6 @@
 DSIM_SEQUENCES sets the number of random sequences.
 """
 
-from __future__ import annotations
-
 import asyncio
 import os
 from contextlib import contextmanager, suppress

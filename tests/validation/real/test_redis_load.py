@@ -1,7 +1,5 @@
 """Throughput, backlog and cut networks of a real Redis; see the README beside this."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from statistics import fmean

@@ -8,8 +8,6 @@ Nothing is fitted: the times follow from the period of the sentinels' timer, whi
 how many runs of it each stage takes (`sentinel.c`), with the time of a flush of the sentinel's configuration.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

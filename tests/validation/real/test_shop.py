@@ -1,7 +1,5 @@
 """A real shop, fitted from four minutes of traces, and predicted at loads and settings that the traces do not cover."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

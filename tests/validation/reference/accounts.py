@@ -1,7 +1,5 @@
 """Results of the reference simulator: one row per request, and counters per call edge and per instance."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

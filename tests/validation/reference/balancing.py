@@ -1,7 +1,5 @@
 """The five balancing policies. A balancer is the state of one (client, service, policy and its parameters)."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection
 from typing import Any

@@ -1,8 +1,6 @@
 """Shorthand builders of the machine model for worked examples. All values are constant unless randomness is
 requested."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,8 +1,6 @@
 """Calls in the reference simulator: sequential or parallel attempts, each with its server choice, request, response and
 timeout."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ priorities. A fiber is what SimPy calls a process: a generator that goes on, in 
 ended. But it can be stopped at once and with a reason, where SimPy's processes are interrupted by one more event.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator
 from typing import Any, Literal, NamedTuple, Protocol
 

@@ -3,8 +3,6 @@
 Replay with `python -m tests.validation.reference.compare SEED`.
 """
 
-from __future__ import annotations
-
 import argparse
 
 from sim.model import Model

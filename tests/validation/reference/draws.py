@@ -4,8 +4,6 @@ SplitMix64 gives the words of a key, MurmurHash3's fmix64 the key of a child. A 
 quantile of one uniform number, for the three distributions that the reference supports.
 """
 
-from __future__ import annotations
-
 import hashlib
 import math
 

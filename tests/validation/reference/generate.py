@@ -9,8 +9,6 @@ two, so that sums of them are exact and responses, ends of waits and timeouts me
 order of equal times (README.md).
 """
 
-from __future__ import annotations
-
 import random
 from dataclasses import dataclass, replace
 from itertools import count

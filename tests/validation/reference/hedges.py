@@ -1,7 +1,5 @@
 """Random models whose calls are hedged or have other policies, and whose services slow down."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import fields, replace
 from typing import Any

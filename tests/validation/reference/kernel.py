@@ -1,7 +1,5 @@
 """Run the engine and convert its results to the format of the reference simulator."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from tempfile import TemporaryDirectory
 

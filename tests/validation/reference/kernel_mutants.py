@@ -4,8 +4,6 @@
 kernel and prints the first random model that catches each; the exit status is 1 if one survives.
 """
 
-from __future__ import annotations
-
 import importlib
 import inspect
 import sys

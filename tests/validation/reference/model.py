@@ -7,8 +7,6 @@ uniform: what a draw's position means is checked here, what the samplers compute
 Sources go on until the end of the drain, and every request is reported.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from itertools import pairwise

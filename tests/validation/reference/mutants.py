@@ -4,8 +4,6 @@ They measure the sensitivity of the random models: a defect that no model expose
 the engine too. Each mutant is applied with pytest's `monkeypatch`.
 """
 
-from __future__ import annotations
-
 import inspect
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """CPU sharing: nodes divide cores among instances, and instances among bursts. Every change recomputes all rates."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

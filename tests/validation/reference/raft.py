@@ -6,8 +6,6 @@ etcd-io/raft, one append finds out where two logs meet before entries stream (T1
 snapshots, changes of the group, reads by a lease.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Handler steps: one generator per kind of step, which returns whether the step succeeded."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The random models are reproducible, cover all kinds of events, and are sensitive enough to catch mutants."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 

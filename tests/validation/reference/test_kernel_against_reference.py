@@ -1,7 +1,5 @@
 """The engine and the reference agree on every request's end time and outcome, in random models and worked examples."""
 
-from __future__ import annotations
-
 import inspect
 
 import pytest

@@ -1,7 +1,5 @@
 """The comparison with the reference simulator catches mutants of the kernel."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

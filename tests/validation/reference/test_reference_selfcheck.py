@@ -1,7 +1,5 @@
 """The reference simulator against examples whose times are worked out by hand in their docstrings."""
 
-from __future__ import annotations
-
 import math
 from types import SimpleNamespace
 

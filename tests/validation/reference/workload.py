@@ -1,7 +1,5 @@
 """Estimate the size of a model's workload before running it."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.traffic import Trace

@@ -3,8 +3,6 @@
 To print every row's times in many replications: `python -m tests.validation.roles.harm REPLICATIONS [PART OF A NAME]`.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Derive the roles of a store or a registry from the product itself, and find the instances that hold them."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import textwrap

@@ -1,7 +1,5 @@
 """The scenario of a deployment: steady traffic in a few flows, and every server on a host of its own."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.model import Model

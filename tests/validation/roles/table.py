@@ -1,7 +1,5 @@
 """Read the table in `bounds/`: the deployments of each product, and a row for each loss. README.md has the format."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Every role of every store and registry has a row, and its loss does harm for as long as the row's source says."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.systems.base import System

@@ -1,7 +1,5 @@
 """Simulate a system once, and compare what its traffic classes saw with another system."""
 
-from __future__ import annotations
-
 import math
 from functools import lru_cache
 from pathlib import Path

@@ -4,8 +4,6 @@ Each check gets a sparse system, which it may change, and a random generator. It
 does not apply to that system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from copy import deepcopy
 from functools import reduce

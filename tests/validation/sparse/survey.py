@@ -4,8 +4,6 @@ python -m tests.validation.sparse.survey 0 40                  # all relations, 
 python -m tests.validation.sparse.survey 7 more_loss           # shrinks system 7 while this check fails
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable
 from copy import deepcopy

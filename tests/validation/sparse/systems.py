@@ -3,8 +3,6 @@
 python -m tests.validation.sparse.systems 7        # prints system 7
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterator
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """Files that omit optional keys obey the same relations as complete ones, so their defaults are right."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.sparse.relations import RELATIONS

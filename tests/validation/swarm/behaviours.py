@@ -1,7 +1,5 @@
 """A handler in SimPy that does a bit of everything, differently for each request."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import replace
 from typing import Any

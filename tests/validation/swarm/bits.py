@@ -3,8 +3,6 @@
 Usage: `python -m tests.validation.swarm.bits 1 2 3`
 """
 
-from __future__ import annotations
-
 import hashlib
 import sys
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Random models whose calls pass through small caches, and the invariants of caches between any two events."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Random time limits, priorities and labels for the requests of a random model, and queues that look at priorities."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Random channels in the services of a model, and their invariants between any two events."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable, Iterator

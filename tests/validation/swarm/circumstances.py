@@ -3,8 +3,6 @@
 Usage: `python -m tests.validation.swarm.circumstances`
 """
 
-from __future__ import annotations
-
 import os
 import re
 import resource

@@ -1,7 +1,5 @@
 """Conservation checks on the measurements of a run: nothing is lost or counted twice (contract 1)."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator, Sequence

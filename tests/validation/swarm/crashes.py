@@ -1,7 +1,5 @@
 """Crash invariant: work on an instance that crashed never counts as ok, either there or at its caller."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

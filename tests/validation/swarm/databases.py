@@ -3,8 +3,6 @@
 python -m tests.validation.swarm.databases 7
 """
 
-from __future__ import annotations
-
 import random
 import sys
 from pathlib import Path

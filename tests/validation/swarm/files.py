@@ -3,8 +3,6 @@
 python -m tests.validation.swarm.files --seed 7 prints the file, the options and what came of them.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import random

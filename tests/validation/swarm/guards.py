@@ -1,7 +1,5 @@
 """Breakers and ejections for random scenarios, and their invariants between any two events."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace

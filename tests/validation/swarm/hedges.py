@@ -1,7 +1,5 @@
 """Each kind of hedging for random scenarios."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 

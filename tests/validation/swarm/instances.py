@@ -1,7 +1,5 @@
 """Invariants of instances and nodes: which requests are present, queued and running, and their CPU shares."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from sim.engine.tables.devices import ENDLESS

@@ -4,8 +4,6 @@ Written against docs/reference/semantics.md and the field comments of sim/kernel
 functions that keep them so. `broken` reads the tables and changes nothing.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Invariants of client-side queues and bulkheads between any two events."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 

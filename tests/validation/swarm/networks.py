@@ -1,7 +1,5 @@
 """Random networks, transports and faults of all kinds, put around a random model."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 from itertools import combinations

@@ -3,8 +3,6 @@
 python -m tests.validation.swarm.queues --seed 7
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

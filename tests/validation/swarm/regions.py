@@ -1,7 +1,5 @@
 """Random models with regional clients, locality preference and standby servers."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from dataclasses import replace

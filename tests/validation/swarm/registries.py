@@ -4,8 +4,6 @@ python -m tests.validation.swarm.registries --kind etcd --seed 7
 python -m tests.validation.swarm.registries --kind all --seed 0 --seeds 20
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -3,8 +3,6 @@
 Usage: `python -m tests.validation.swarm.registries_locks --store etcd --seed 7`
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

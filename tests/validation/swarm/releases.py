@@ -1,7 +1,5 @@
 """A new version of each service, released in the middle of a random scenario."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.model import CallPolicy, Instance, Model, PluginChoice, Service

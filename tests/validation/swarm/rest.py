@@ -5,8 +5,6 @@ Run one seed: `python -m tests.validation.swarm.rest --kind etcd --seed 7`
 Run many: `python -m tests.validation.swarm.rest --kind all --seed 0 --seeds 20`
 """
 
-from __future__ import annotations
-
 import argparse
 import random
 import sys

@@ -3,8 +3,6 @@
 NUMBA_BOUNDSCHECK=1 python -m tests.validation.swarm.search 1000
 """
 
-from __future__ import annotations
-
 import sys
 
 import numba

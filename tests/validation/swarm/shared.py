@@ -1,7 +1,5 @@
 """A shared Redis cache for the calls of a random model, and the invariants of its memory."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any

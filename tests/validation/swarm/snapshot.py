@@ -1,7 +1,5 @@
 """A snapshot of the kernel's tables as lists, which the invariant checkers read."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from typing import Any

@@ -3,8 +3,6 @@
 python -m tests.validation.swarm.swarm --seed 7 --ties 0 --slices 31 --behaviours 2 ...
 """
 
-from __future__ import annotations
-
 import argparse
 import math
 import random

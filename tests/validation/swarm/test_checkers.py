@@ -1,7 +1,5 @@
 """Each injected defect is reported by the invariant checker that is responsible for it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import deepcopy

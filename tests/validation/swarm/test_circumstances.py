@@ -1,7 +1,5 @@
 """On a restricted machine, a command works or says what is missing. `make test` runs a subset, `make verify` all."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

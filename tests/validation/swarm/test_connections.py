@@ -1,7 +1,5 @@
 """Random networks with connection limits, maximum ages, pings and a single address."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

@@ -1,7 +1,5 @@
 """Acknowledged and synchronously replicated writes survive crashes, partitions, pauses and retries."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.systems.stores.postgres.patroni import Patroni

@@ -1,7 +1,5 @@
 """Mutated files and command lines work or are rejected with a readable error, never with another exception."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.swarm.files import FINE, command_line, outcome, outcome_of

@@ -3,8 +3,6 @@
 The oracle is the trace of all requests. Each stage ends with a call to a service of its own, which marks its end there.
 """
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from dataclasses import dataclass, field

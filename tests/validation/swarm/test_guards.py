@@ -1,7 +1,5 @@
 """The invariant checks of breakers and ejections detect corrupted records."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from sim.engine import Simulation

@@ -1,7 +1,5 @@
 """Random networks are bit-reproducible, also when interpreted; every pair of fault and transport is tested."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

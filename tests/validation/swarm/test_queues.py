@@ -1,7 +1,5 @@
 """Under random faults no message is lost, and none is waited for in vain."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.swarm import queues

@@ -1,7 +1,5 @@
 """Fast-forwarding quiescent exchanges leaves the control log and all time series bit-identical."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

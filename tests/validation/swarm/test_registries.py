@@ -1,7 +1,5 @@
 """Registries and locks keep their guarantees under random faults, and broken ones are caught."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Requests are conserved in sharded systems under random faults and reshardings."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

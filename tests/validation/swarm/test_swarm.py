@@ -1,7 +1,5 @@
 """Random scenarios keep every invariant (contract 1). The long run checks indices too, with a kernel of its own."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Invariants of packets, connections and pools between any two events, and what may remain when the system is idle."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 

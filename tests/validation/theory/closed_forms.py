@@ -7,8 +7,6 @@ Rates are per second and times in seconds; in most functions the mean service ta
 load. T is the time in the system, W the time in the queue, L the number in the system, X the throughput.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 from decimal import Decimal, localcontext

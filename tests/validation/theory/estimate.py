@@ -5,8 +5,6 @@ sums over all replications together; its standard error is the delete-one jackkn
 replication at a time (Efron & Tibshirani, An Introduction to the Bootstrap, chapter 11).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

@@ -4,8 +4,6 @@ Arrivals are in ascending order, works in the order of the arrivals; results are
 times as a simulator with a clock does, so that rounding stays alike.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterable
 

@@ -5,8 +5,6 @@ Random numbers are pure functions of their place in that tree, so a test can kno
 uint64 and draws float64 arrays, one a request, in the order of the requests' numbers.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import name_hash, stream_key

@@ -1,7 +1,5 @@
 """Scenario files of this folder, run as often and as long as a test asks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path

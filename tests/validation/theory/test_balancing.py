@@ -1,7 +1,5 @@
 """Load balancing against queueing theory: round robin, the shorter of two queues, and the best of d random servers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Random faults against theory: a server with breakdowns, and the availability of a component."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from itertools import pairwise
 

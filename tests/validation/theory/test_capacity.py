@@ -1,7 +1,5 @@
 """The highest load that meets a p99 objective, against the closed form solved for the load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

@@ -4,8 +4,6 @@ The first worker keeps its work until the channel takes it. A state is what wait
 does, and what the second stage has, in its channel and at its worker.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

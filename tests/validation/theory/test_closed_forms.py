@@ -1,7 +1,5 @@
 """The closed forms against published or independently computed figures, and against each other. No simulation."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """New connections against closed forms: their share, their CPU time, local ports and the accept queue."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

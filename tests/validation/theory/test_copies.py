@@ -1,7 +1,5 @@
 """Redundant requests: the latency gain for the caller, and the extra load on the servers."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

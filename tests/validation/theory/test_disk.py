@@ -1,7 +1,5 @@
 """The one queue of a disk, as M/M/1 and M/D/1, fed by several processes."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Run

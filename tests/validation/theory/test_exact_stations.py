@@ -4,8 +4,6 @@ The recursions are fed the recorded arrivals and the same draws of work. What ag
 confidence interval; that the draws have the law that they should is tested in `tests/core/distributions`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

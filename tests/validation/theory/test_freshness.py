@@ -1,7 +1,5 @@
 """Delivery times and stale reads behind each kind of broker, against closed forms."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

@@ -1,7 +1,5 @@
 """The placement of a leader, and the hit ratios of a CDN, against closed forms."""
 
-from __future__ import annotations
-
 import math
 from statistics import fmean
 

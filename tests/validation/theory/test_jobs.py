@@ -1,7 +1,5 @@
 """Batches, kinds of job and bursts against closed forms."""
 
-from __future__ import annotations
-
 import json
 import math
 

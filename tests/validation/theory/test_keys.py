@@ -1,7 +1,5 @@
 """Key frequencies follow their distributions, and rendezvous hashing keeps each key on its server."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -4,8 +4,6 @@ Rows H1, H2 and H4 are Kleinrock's M/D/1, the bandwidth-delay product, and Mathi
 behavior of the TCP congestion avoidance algorithm, CCR 27(3), 1997. The moments of retransmission are derived here.
 """
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 from pathlib import Path

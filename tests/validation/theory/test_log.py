@@ -1,7 +1,5 @@
 """The replicated log against order statistics and the formulas for group commit."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any

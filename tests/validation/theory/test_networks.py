@@ -4,8 +4,6 @@ A front of goroutines without work of its own calls the stations; it holds nothi
 between the stations as the closed forms have it.
 """
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Standard queueing results where the queue is at the caller: bulkheads, and HAProxy's `maxconn`."""
 
-from __future__ import annotations
-
 import pytest
 
 from tests.validation.theory import closed_forms as law

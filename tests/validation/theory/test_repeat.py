@@ -1,8 +1,6 @@
 """A loop with a random number of iterations: Wald's identity gives the mean, and the weights the frequency of each
 count."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -1,7 +1,5 @@
 """Sharding and secondary indexes against their closed forms."""
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Processor sharing, pure delays, the utilization law and Little's law."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

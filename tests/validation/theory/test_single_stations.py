@@ -4,8 +4,6 @@ The figures of `closed_forms` are held against published ones in `test_closed_fo
 single sojourn is held against recursions in `test_exact_stations`.
 """
 
-from __future__ import annotations
-
 import math
 from pathlib import Path
 

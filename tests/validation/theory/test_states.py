@@ -1,7 +1,5 @@
 """Failures alone (A18): k-of-n availability, and requests in each state against a direct simulation."""
 
-from __future__ import annotations
-
 import math
 from itertools import pairwise
 

@@ -1,7 +1,5 @@
 """The totals of breakdowns and of their failures."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A cell is one measure of one subject in one variant and period. `select` gives its value and its interval."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field

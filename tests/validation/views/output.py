@@ -1,7 +1,5 @@
 """The default output: each number that it prints is a cell of `select`, and no harmed flow is missing."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """The data behind plots and behind the page."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

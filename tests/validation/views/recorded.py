@@ -1,7 +1,5 @@
 """`select` itself, against pandas on fully recorded requests."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The views of resources: their tables, the graphs, the answer and its JSON."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 python -m tests.validation.views.systems 7        # prints system 7
 """
 
-from __future__ import annotations
-
 import random
 import sys
 

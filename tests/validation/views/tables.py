@@ -1,7 +1,5 @@
 """`summary`, `flows`, `availability`, `to_networkx` and the tables of sweeps."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A figure belongs to the subject that it names, in each run."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

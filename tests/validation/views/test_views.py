@@ -1,7 +1,5 @@
 """Every view of finished runs gives the value and the interval that `select` gives for the same cell."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 import pytest

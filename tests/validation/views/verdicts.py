@@ -1,7 +1,5 @@
 """Claims, the scorecard, `Comparison.differences`, and the answer with its JSON."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -4,8 +4,6 @@ python -m tests.validation.views.views                      # all cases and view
 python -m tests.validation.views.views system-7 claims      # names of cases, of views, or of both
 """
 
-from __future__ import annotations
-
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable

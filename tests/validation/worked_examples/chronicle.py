@@ -4,8 +4,6 @@ The kernel returns after each event, and the changes in its tables are described
 independent of how the kernel computes its results, and is the same whether compiled or interpreted.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path

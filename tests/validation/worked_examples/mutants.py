@@ -4,8 +4,6 @@
 kernel and runs the example named beside each; the exit status is 1 if one survives.
 """
 
-from __future__ import annotations
-
 import signal
 import sys
 

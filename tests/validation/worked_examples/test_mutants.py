@@ -1,7 +1,5 @@
 """The worked examples catch mutants of the transport code."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -6,8 +6,6 @@ ms away, which takes 100 ms for each; there is TCP between them. Requests are se
 s).
 """
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path

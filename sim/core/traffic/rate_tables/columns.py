@@ -1,7 +1,5 @@
 """Find a table's columns with the times and the load, and parse their numbers."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """Recognize a table of counts or rates that is given as a trace, which would replay one request for each row."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection

@@ -1,7 +1,5 @@
 """`rate_table`: Poisson arrivals whose rate follows a file of counts or rates over time."""
 
-from __future__ import annotations
-
 import hashlib
 from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar

@@ -1,7 +1,5 @@
 """Convert the rows of a table into a rate over time."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Find the order and the period of a file's rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """Combine times that a table spreads over several columns: a date, an hour or a time of day, and a minute."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,7 +1,5 @@
 """One HTTP request as a call, with the timeouts and errors of httpx 0.29. A URL's host is a service or an instance."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from http import HTTPStatus

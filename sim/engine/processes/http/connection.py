@@ -3,8 +3,6 @@
 Both are messages of the control plane, as for Redis. The call's reply still carries the whole response over its links.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """HTTP requests and responses, as the arguments and results of calls."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING

@@ -1,7 +1,5 @@
 """Find how far the kernel has carried a call. This decides which of a client's timeouts applies."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

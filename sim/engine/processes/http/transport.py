@@ -1,7 +1,5 @@
 """Stand in for `httpx.AsyncHTTPTransport`, with the pool and the retries of httpcore 1.0.9."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncIterator, Callable
 from math import inf

@@ -1,7 +1,5 @@
 """`Breakdown`: where the time of a selection went, and where its failures arose."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

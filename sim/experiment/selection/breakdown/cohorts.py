@@ -1,7 +1,5 @@
 """Which requests a breakdown is about."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -8,8 +8,6 @@ The samples are nested: a run that follows fewer requests follows a subset. So t
 have followed is the largest of its weights.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from functools import cached_property, partial, reduce

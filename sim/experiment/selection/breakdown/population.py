@@ -5,8 +5,6 @@ the sample says how the time of each latency class is divided, and the exact cou
 This is post-stratification. It makes the rows add up to the measured latency, and not just to that of the sample.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The rows of a breakdown for several variants, with intervals from a jackknife over their paired runs."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Find the followed requests of a selection: in the sample that its runs have kept, or by simulating them again."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple

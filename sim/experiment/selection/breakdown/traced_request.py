@@ -1,7 +1,5 @@
 """One traced request: its attempts, and the parts of its latency as the kernel's critical path divides it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Choose one request of a selection, and replay it with its jobs in each variant."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Judge each row of a scorecard by its test: better, worse, the same, or open."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace

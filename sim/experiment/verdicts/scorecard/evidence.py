@@ -10,8 +10,6 @@ It takes one figure from each run, in pairs, and has one of three results:
 - `undecided`: neither has been shown.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

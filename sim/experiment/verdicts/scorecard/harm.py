@@ -1,7 +1,5 @@
 """The harm in one variant's flows and data, as the clauses of the line `Outcome`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

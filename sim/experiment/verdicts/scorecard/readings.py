@@ -3,8 +3,6 @@
 The figures are small and do not refer to the runs, so a sweep can keep them for all its points.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Pair the figures of two variants into the rows of their scorecard."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Hashable, Iterator, Sequence

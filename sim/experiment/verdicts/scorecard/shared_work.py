@@ -4,8 +4,6 @@ If a variant adds an import whose mails take minutes, the p99 of all mails rises
 are compared only for the traffic classes that cause them in both variants, and the rest is listed as added or removed.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Sequence

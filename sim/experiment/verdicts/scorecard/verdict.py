@@ -1,7 +1,5 @@
 """The verdict on a variant, as a function of its cells. Comparisons, sweeps, searches, fixes and the page use it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

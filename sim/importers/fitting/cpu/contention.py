@@ -6,8 +6,6 @@
 4. Client libraries and the server's own parsing use CPU outside of self time. The slowdown of whole requests has it.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, replace

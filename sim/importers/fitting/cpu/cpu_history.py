@@ -1,7 +1,5 @@
 """Describe how the CPU time per request changed during a recording."""
 
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

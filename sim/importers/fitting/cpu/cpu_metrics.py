@@ -1,7 +1,5 @@
 """Derive the CPU demand of requests from CPU counters: all measured CPU time, less what an idle service uses."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field

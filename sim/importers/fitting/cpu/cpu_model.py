@@ -4,8 +4,6 @@ Demand comes from the most direct source: a CPU counter; else the slowdown in co
 cautiously, that self time is CPU time. Cores come from the slowdown, the manifests and the runtime, or are assumed.
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

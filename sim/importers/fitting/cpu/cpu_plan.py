@@ -1,7 +1,5 @@
 """The input and the result of the CPU model, for one service."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from sim.importers.fitting.cpu.contention import CpuContentionEstimate

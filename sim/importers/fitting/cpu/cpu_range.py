@@ -1,7 +1,5 @@
 """Compute the plausible range of a service's CPU demand from its evidence."""
 
-from __future__ import annotations
-
 import math
 
 from sim.importers.fitting.cpu.contention import CpuContentionEstimate

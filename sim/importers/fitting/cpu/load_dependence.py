@@ -3,8 +3,6 @@
 The factors are averages of real programs; see "What limits the accuracy" in docs/reference/accuracy.md.
 """
 
-from __future__ import annotations
-
 from sim.importers.fitting.cpu.cpu_plan import CpuPlan, ServiceWorkload
 from sim.importers.known import Basis, ServerRuntime, SystemPart
 

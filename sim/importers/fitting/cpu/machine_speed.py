@@ -4,8 +4,6 @@ Queueing correlates requests too, but only over a few response times, and it fol
 arrivals is removed by regression, and only longer lags count.
 """
 
-from __future__ import annotations
-
 import math
 
 import numpy as np

@@ -4,8 +4,6 @@ In order of precedence: the container in the resource attributes; the numbers of
 command line; and, for runtimes that fork workers, whether the processes behave like workers of one server.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass, replace
 from functools import cache

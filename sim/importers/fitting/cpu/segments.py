@@ -1,7 +1,5 @@
 """Cut traced requests into segments of self time: the periods in which a request waits for none of its calls."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.importers.fitting.cpu.slowdown import Intervals

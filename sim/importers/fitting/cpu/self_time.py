@@ -1,7 +1,5 @@
 """Estimate a service's self time from its total latency, and split self time into CPU time and waiting."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Any

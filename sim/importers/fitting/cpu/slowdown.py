@@ -8,8 +8,6 @@ The right `s` makes an interval's work independent of how many others were in pr
 that it meets later is no evidence, because long intervals meet more others even where nothing is shared.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Build the traffic of a scenario without traces: replay a log, follow a rate metric, or use a constant rate."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The work that is assumed for a service without measured times, and the question about it."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 
 from sim.core.words import listed, truncate_names

@@ -3,8 +3,6 @@
 A pool that keeps few idle connections rarely reconnects at a low load, so a recording does not show that cost.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace

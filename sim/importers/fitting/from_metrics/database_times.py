@@ -1,7 +1,5 @@
 """Without traces, estimate the part of a service's latency that it spends in a database that has no request metrics."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Decide where users enter a system of which no traces exist."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Compute the request rate of every service and call, from the measured rates and the call graph."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 from sim.core.numbers import format_quantity

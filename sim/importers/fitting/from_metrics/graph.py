@@ -1,7 +1,5 @@
 """Build the call graph from observed or inferred links, for a system without traces."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from graphlib import TopologicalSorter

@@ -1,7 +1,5 @@
 """Ask the user about the parts of a call graph that the manifests leave open, instead of inventing them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from sim.core.words import listed, truncate_names

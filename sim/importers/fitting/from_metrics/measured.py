@@ -1,8 +1,6 @@
 """Fit the steps of services from aggregate metrics or logs (latency, errors, calls, CPU), without per-request
 traces."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Container
 from dataclasses import dataclass, replace

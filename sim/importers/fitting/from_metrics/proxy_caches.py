@@ -1,7 +1,5 @@
 """Add the caches that proxies are configured with, or say why the scenario does not have them."""
 
-from __future__ import annotations
-
 from sim.core.names import unique_name
 from sim.importers.fitting.writing.yaml_text import CommentedValue
 from sim.importers.known import Basis, Fact, SystemFacts, UncertainRange

@@ -1,7 +1,5 @@
 """Decide which services consume a queue, which store holds it, and which services publish to it."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Container, Iterable, Sequence
 from dataclasses import dataclass, field, replace

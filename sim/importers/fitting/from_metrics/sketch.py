@@ -1,7 +1,5 @@
 """Describe a system without traces: its known services, calls and measurements, with assumptions for the rest."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import fields, replace

@@ -3,8 +3,6 @@
 CPU time is divided among routes and requests in proportion to their latency, so stalls would get most of it.
 """
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import NamedTuple
 

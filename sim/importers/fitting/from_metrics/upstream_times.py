@@ -1,7 +1,5 @@
 """Attribute the latencies that a proxy logged to its upstream, if the log has only the total time."""
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 The workers are taken as an M/G/c queue: Erlang's C formula, scaled by the variability of arrivals and service times.
 """
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from typing import NamedTuple

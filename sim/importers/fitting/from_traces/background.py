@@ -3,8 +3,6 @@
 The recording starts with a separate service for each, because each has its own concurrency limit.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import replace
 

@@ -3,8 +3,6 @@
 All endpoints of a service have the same instances, threads, call policies and CPU share.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

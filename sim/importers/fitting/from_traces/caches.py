@@ -1,7 +1,5 @@
 """Handle caches that never missed during the recording, so that the traces do not show the cost of a miss."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Recognize serverless functions by the `faas.*` attributes of their spans, and scale them with `autoscale: lambda`."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import TYPE_CHECKING
 

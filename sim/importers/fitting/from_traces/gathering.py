@@ -1,7 +1,5 @@
 """Convert spans into a recording: identify each handler's endpoint, each call's target, and the entry points."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Fit the steps of each endpoint's handler (calls, self time and failures) from the traced requests that it served."""
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Find a period that has most of an endpoint's failures. A fitted scenario would spread them over the whole run."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Keep a reverse proxy that writes no spans. Its timeout and retries decide what happens under overload."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from sim.core.names import Endpoint, unique_name

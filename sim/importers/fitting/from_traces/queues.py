@@ -1,7 +1,5 @@
 """Describe the queues between traced producers and consumers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

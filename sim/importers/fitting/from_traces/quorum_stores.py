@@ -5,8 +5,6 @@ fastest of the N replicas of a write. The replicas' distributions are the invers
 read and one kind of write, so a database whose queries differ stays a service, and a note gives the store's keys.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Describe the system that traces show: its services, steps, limits, call policies and traffic."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Mapping

@@ -6,8 +6,6 @@ Overlaps of spans show what is concurrent. The time that the steps do not accoun
 callees' recorded times add up to the recorded latency.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

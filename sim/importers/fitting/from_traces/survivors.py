@@ -4,8 +4,6 @@ A request that a failed call cut short does not show its later calls. It passes 
 that had made the same calls by that point, as a censored observation does in the Kaplan-Meier estimator.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The likeliest reason why a traced endpoint may differ from its simulation."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.importers.fitting.cpu.cpu_plan import CpuPlan

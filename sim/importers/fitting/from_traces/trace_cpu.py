@@ -1,8 +1,6 @@
 """Apply the CPU model to traces: collect each service's workload, and subtract CPU queueing from its requests'
 durations."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

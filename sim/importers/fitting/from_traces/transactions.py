@@ -4,8 +4,6 @@ The database stays a service with its recorded query times. A separate store hol
 which rows are locked, so the scenario assumes that transactions rarely meet, and asks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """Detect whether `dsim fit` is asked to calibrate: a scenario with load tests, or load tests alone."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Parse, apply and save the user's corrections of what `dsim fit` infers."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace

@@ -1,8 +1,6 @@
 """Merge the facts from several inputs (manifests, metrics, logs) into one `SystemFacts`, under the services' scenario
 names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Merge the services of a manifest that are replicas: the servers of a proxy's pool, and those joined by `--same`."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Container, Mapping
 from dataclasses import replace

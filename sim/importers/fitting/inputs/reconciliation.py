@@ -4,8 +4,6 @@ Among the CPU counters of a service, the most complete is used: a container's, t
 process's. A counter that disagrees is printed and widens the range of the CPU time (`SystemFacts.cpu_conflicts`).
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

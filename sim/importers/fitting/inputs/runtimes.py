@@ -1,7 +1,5 @@
 """Give services the runtime that their metrics show, where neither manifests nor traces name one."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from dataclasses import replace
 

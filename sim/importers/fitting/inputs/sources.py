@@ -1,7 +1,5 @@
 """Classify the inputs of `dsim fit` by their content, and read all but the traces."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """Concurrency limits observed in traces: the workers of each service and the connection pools of callers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from sim.importers.fitting.limits.limits import DetectedLimit

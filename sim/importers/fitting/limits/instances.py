@@ -1,7 +1,5 @@
 """Analyse the instances of services: their number, slow outliers, and the load balancing among them."""
 
-from __future__ import annotations
-
 from typing import Any, NamedTuple
 
 import numpy as np

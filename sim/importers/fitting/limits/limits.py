@@ -6,8 +6,6 @@
 - `limit_from_queueing`: the wait lies within the spans, whose durations match a queue in front of N servers.
 """
 
-from __future__ import annotations
-
 import heapq
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

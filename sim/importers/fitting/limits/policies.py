@@ -1,7 +1,5 @@
 """Infer callers' timeouts, retries and backoff from the attempts in traces."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any

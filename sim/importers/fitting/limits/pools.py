@@ -4,8 +4,6 @@ A slot may be held for one call or for several, and for the calls to one service
 services. Each hypothesis is tested, and the one that explains most of the waiting is chosen.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping

@@ -3,8 +3,6 @@
 Waits that a limit explains are subtracted from the recording, because the simulation reproduces them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Container
 from functools import cached_property
 from typing import NamedTuple

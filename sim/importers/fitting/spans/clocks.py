@@ -1,7 +1,5 @@
 """Handle the clocks of traced hosts: millisecond resolution of start times (as in Node.js), and clock skew."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.numbers import format_quantity

@@ -1,7 +1,5 @@
 """Find requests that were traced twice, by an HTTP server and by a framework that starts a trace of its own."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Report the services and calls that a scenario lacks because no span of a request handler encloses them."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.words import listed, truncate_names

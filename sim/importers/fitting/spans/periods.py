@@ -1,7 +1,5 @@
 """Divide a recording into periods of steady load."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 

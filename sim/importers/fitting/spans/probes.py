@@ -1,7 +1,5 @@
 """Tell health checks and metric scrapes from user traffic."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import NamedTuple

@@ -1,8 +1,6 @@
 """Traces in the terms of the simulator: the requests that endpoints served (visits), and the call attempts that those
 made."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field, fields

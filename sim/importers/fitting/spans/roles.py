@@ -4,8 +4,6 @@ Libraries nest spans in many ways: server spans in server spans, client spans in
 between them. Only the outermost span of a handler and the innermost span of a call count.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass
 

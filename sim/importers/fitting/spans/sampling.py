@@ -7,8 +7,6 @@ Sources: the samplers of OpenTelemetry's SDKs for Python 1.45 and JavaScript 2.1
 (050086c), .NET (2e5c36f) and PHP (01c388e).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Remove the spans of a service mesh whose sidecars all have one service name, and would look like a central proxy."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import replace
 

@@ -4,8 +4,6 @@ A shape is a normalized SQL statement, or the depth of a path under a catch-all 
 stay one endpoint, which keeps the scenario short and its distributions well sampled.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """What metrics and logs add to traces: exact counts of the requests, in total and by route."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Container, Iterator

@@ -1,7 +1,5 @@
 """Estimate the real traffic from traces: the length of the recording, the sampling rate, and the arrival process."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Any

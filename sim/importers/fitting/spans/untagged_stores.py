@@ -1,7 +1,5 @@
 """Find the calls to stores that manual instrumentation records without the usual attributes."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """Fit the counts in a handler: branch weights, loop iterations and fan-out widths."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

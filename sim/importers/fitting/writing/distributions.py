@@ -1,7 +1,5 @@
 """Fit the simplest distribution that describes a sample of durations. It keeps the mean, which determines capacity."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

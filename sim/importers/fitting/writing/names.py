@@ -1,7 +1,5 @@
 """Derive scenario names: merge aliases of services, turn URL paths into routes, and produce valid identifiers."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import Counter, defaultdict

@@ -1,7 +1,5 @@
 """Write what is known of a system as a scenario, with the origin of each value and the unknowns."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from itertools import islice

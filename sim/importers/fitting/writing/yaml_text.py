@@ -1,7 +1,5 @@
 """Format a scenario as readable YAML: short values on one line, and comments beside the numbers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice

@@ -3,8 +3,6 @@
 Source: the Compose specification (2025), "build", "command" and "entrypoint".
 """
 
-from __future__ import annotations
-
 import os
 import posixpath
 import re

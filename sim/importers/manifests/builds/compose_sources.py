@@ -1,7 +1,5 @@
 """Assign source folders to the services of a Compose file, and stand in for its missing files of variables."""
 
-from __future__ import annotations
-
 import os
 from collections import defaultdict
 from collections.abc import Iterator, Mapping

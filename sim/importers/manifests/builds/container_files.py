@@ -1,7 +1,5 @@
 """Find the project's file for a path inside a container, through its mounts and the copies of its Dockerfile."""
 
-from __future__ import annotations
-
 import os
 import posixpath
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ Sources: `command` and `args` in the Kubernetes API (Python client 37.0); `entry
 (botocore 1.45).
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence

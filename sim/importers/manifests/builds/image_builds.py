@@ -1,7 +1,5 @@
 """Find the build contexts of images in a project's Compose or Skaffold file, and the nginx files that they contain."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path

@@ -3,8 +3,6 @@
 Source: the Compose specification (2025), "volumes" and "configs".
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """Find the source folders of services near their manifests. They are matched by name, which is a guess."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Mapping

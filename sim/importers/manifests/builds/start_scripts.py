@@ -1,7 +1,5 @@
 """Replace a container's start script by the server or the workers that it starts."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

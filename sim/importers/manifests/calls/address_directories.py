@@ -1,7 +1,5 @@
 """Doubt the calls that come from a directory: a list of all services' addresses, of which each uses a few."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Infer a container's callees and call policies (timeouts, retries, pools) from its environment and command."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Turn the addresses in source code into calls, and decide which services use the variables that they share."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable

@@ -1,7 +1,5 @@
 """Guess the stores of an application from the client libraries in its package files, such as `pg` in a Gemfile."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping

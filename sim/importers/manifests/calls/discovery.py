@@ -1,7 +1,5 @@
 """Guess the calls that go through a service registry, from the settings of Spring applications."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable

@@ -3,8 +3,6 @@
 The names of Eureka's and Consul's settings are Spring Cloud's, without their separators.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple

@@ -3,8 +3,6 @@
 A store outside the files is named after its product. Its host name never leaves this module.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, MutableMapping

@@ -1,7 +1,5 @@
 """Merge the servers of one store that are declared separately: a primary and its replicas, or a cluster."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, MutableMapping

@@ -1,8 +1,6 @@
 """Report the addresses in the files that became no call. Values may be secret, so only variables and lines are
 named."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Set

@@ -4,8 +4,6 @@ Each container becomes a service. A task's `cpu` is a limit, a container's only 
 Source: `RegisterTaskDefinition`, `ContainerDefinition` and `ContainerDependency` in botocore 1.45.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping, Sequence
 from pathlib import Path

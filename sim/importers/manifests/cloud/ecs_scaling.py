@@ -4,8 +4,6 @@ Source: `TargetTrackingScalingPolicyConfiguration` in the API reference of Appli
 assumed to be a share of the task's CPU. The delay of CloudWatch's alarms and the scale-out cooldown are not modelled.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Read a proxy's configuration without a manifest. Each server that it lists is an instance of its pool's service."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

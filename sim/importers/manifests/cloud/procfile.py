@@ -5,8 +5,6 @@ Heroku's Dev Center, as quoted by others). The keys of `app.json`, the other one
 names are assumptions that were not checked against Heroku's reference.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Sequence

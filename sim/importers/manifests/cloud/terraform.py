@@ -3,8 +3,6 @@
 Only names, sizes and references are taken: a state holds secrets.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

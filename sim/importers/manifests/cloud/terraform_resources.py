@@ -4,8 +4,6 @@ A state has the identifiers of other resources in its values. A plan lacks those
 references of each expression, except those in `locals` and `dynamic` blocks.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """Name the Terraform resources and attributes that may affect performance, but are not in the scenario."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Sequence
 

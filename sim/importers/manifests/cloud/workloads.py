@@ -1,7 +1,5 @@
 """Collect the services of a platform that has no host names of its own: Procfiles, ECS and Terraform."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from collections import defaultdict

@@ -4,8 +4,6 @@ Each mapping lists the keys that are read and those that do not affect performan
 `schema/compose-spec.json` of compose-go 2.13.0.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 

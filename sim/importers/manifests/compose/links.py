@@ -1,7 +1,5 @@
 """Infer the calls between the services of a Compose file."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator

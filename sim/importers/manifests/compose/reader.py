@@ -1,7 +1,5 @@
 """Read Compose files and Swarm stacks. Source: the Compose specification (2025)."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter

@@ -3,8 +3,6 @@
 Sources: the Compose specification (2025); SwarmKit 2.1.2, `manager/orchestrator/update/updater.go`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
 from typing import Any

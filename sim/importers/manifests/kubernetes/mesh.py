@@ -4,8 +4,6 @@ The caller's sidecar balances, retries and times out, so a caller without one ha
 Source: Istio 1.30: `injectRequired` in `pkg/kube/inject/inject.go`, `route/retry/retry.go`, and the chart's values.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.words import listed, truncate_names

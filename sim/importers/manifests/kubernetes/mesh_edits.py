@@ -1,7 +1,5 @@
 """Express call policies as edits of Istio's VirtualService and DestinationRule, or of a Gateway API route."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Index Kubernetes objects by kind, and parse their numbers. Of Secrets, only the names of their keys are kept."""
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping

@@ -5,8 +5,6 @@ services.cart: {basis: assumed, source: "Deployment shop/cart, app.yaml:3; with 
 Scenarios that were fitted before there was such a section have the same text as the service's comment.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field

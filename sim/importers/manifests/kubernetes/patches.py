@@ -1,7 +1,5 @@
 """Express the differences between two scenarios as patches of the original manifests, and report those it cannot."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Any

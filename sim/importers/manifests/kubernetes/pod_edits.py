@@ -1,7 +1,5 @@
 """Express service settings as edits of its workload, its autoscaler and its disruption budget."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import partial

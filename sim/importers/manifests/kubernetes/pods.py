@@ -1,7 +1,5 @@
 """Read Kubernetes workloads: their containers, environment, and the service settings that these imply."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Read the manifests of a Kubernetes cluster into facts about a system."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

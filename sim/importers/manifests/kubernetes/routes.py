@@ -4,8 +4,6 @@ Istio and the Gateway API count retries, where dsim counts attempts. Their overa
 if attempts have their own timeout, and otherwise a `timeout` that is not retried.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple

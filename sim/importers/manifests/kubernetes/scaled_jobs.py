@@ -1,7 +1,5 @@
 """Decide which of KEDA's ScaledJobs are modelled as workers."""
 
-from __future__ import annotations
-
 from sim.importers.manifests.calls.store_addresses import guess_store_product
 from sim.importers.manifests.kubernetes.objects import KubernetesObject, ObjectIndex, pod_template
 from sim.importers.manifests.roles.containers import _is_application

@@ -1,7 +1,5 @@
 """Read autoscalers and disruption budgets: HorizontalPodAutoscaler, KEDA, Knative, PodDisruptionBudget."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

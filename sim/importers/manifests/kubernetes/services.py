@@ -1,7 +1,5 @@
 """Resolve Kubernetes Services to workloads, by labels and routes, and apply their call policies."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Recognize stores by the ports of pods and by the names of Secrets."""
 
-from __future__ import annotations
-
 from sim.importers.known import SystemPart
 from sim.importers.manifests.calls.calls import address_stem
 from sim.importers.manifests.calls.store_addresses import guess_store_product, store_addresses

@@ -5,8 +5,6 @@ reported. A key without an outline of its own is taken as a whole. Sources: the 
 1.30, the Gateway API 1.6, KEDA 2.17 and Knative Serving 1.18.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 Manifests do not describe the nodes, so only workloads whose placement matters get nodes, with spare cores.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

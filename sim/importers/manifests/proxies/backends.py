@@ -1,7 +1,5 @@
 """Read the backends of a proxy with the reader for its product."""
 
-from __future__ import annotations
-
 from sim.importers.known import Basis, Fact, ServiceLink, SystemPart
 from sim.importers.manifests.calls.calls import HostResolver
 from sim.importers.manifests.proxies.haproxy import haproxy_links

@@ -3,8 +3,6 @@
 Whatever the configuration does not set is left to the profile `haproxy`. Source: HAProxy's configuration manual, 2.6.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator, Mapping
 from itertools import pairwise

@@ -5,8 +5,6 @@ Whatever the configuration does not set is left to the profile `nginx`.
 Source: nginx 1.31.5: `ngx_http_upstream_init_request` for the number of tries, `ngx_parse_time` for times.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

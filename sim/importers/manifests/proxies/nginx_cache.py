@@ -3,8 +3,6 @@
 Source: the documentation of nginx's `ngx_http_proxy_module`. FastCGI and uwsgi have the same directives.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Translate the directives of one nginx location into the keys in which its calls differ from the profile `nginx`."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping

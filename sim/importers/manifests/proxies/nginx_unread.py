@@ -1,7 +1,5 @@
 """Name the parts of an nginx configuration that affect requests, but that the scenario does not get as they stand."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Iterator
 

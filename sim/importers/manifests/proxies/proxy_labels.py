@@ -3,8 +3,6 @@
 Source: Traefik 3.7.9, `pkg/provider/docker/config.go` and `pdocker.go`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

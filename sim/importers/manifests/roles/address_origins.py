@@ -1,7 +1,5 @@
 """The kinds of places in which the address of a dependency is written."""
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 

@@ -3,8 +3,6 @@
 Values are named like the variables that override them in Spring and .NET: `routes[0].uri` is `ROUTES_0_URI`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Set how many requests or jobs one replica of an application works on at once."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from dataclasses import replace

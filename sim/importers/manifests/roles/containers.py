@@ -1,8 +1,6 @@
 """Infer the role and the concurrency of a container from its image, command and environment, in any kind of
 manifest."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field

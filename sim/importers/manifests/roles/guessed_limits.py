@@ -1,7 +1,5 @@
 """Mark the limits that come from a Dockerfile which no manifest names, and discard them in favour of measurements."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """Find the files that may hold the limits of Compose services: mounted, copied, named, or beside the Compose file."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence

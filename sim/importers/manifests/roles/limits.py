@@ -3,8 +3,6 @@
 Options override variables, which override files. All three may hold secrets, so only integers leave this module.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Tell producers from consumers by the names of their settings. These are conventions, so the result is a guess."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from dataclasses import replace

@@ -4,8 +4,6 @@ This is a text search with the patterns in `products.toml`. Nothing is parsed or
 locations and the names of known services reach the scenario.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """What manifests tell about quorum stores (Cassandra, ScyllaDB, DynamoDB) and about the locks of PostgreSQL."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

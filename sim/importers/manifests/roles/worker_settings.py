@@ -3,8 +3,6 @@
 `products.toml` lists them under `consume` of each program.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from typing import Any

@@ -3,8 +3,6 @@
 The programs, their options and their defaults are listed with their sources in `products.toml`.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Apply the shell's built-in commands that change its variables, arguments or control flow."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 

@@ -1,7 +1,5 @@
 """Evaluate `test`, `[ ]`, `[[ ]]` and the patterns of `case`. None means that the result is not known."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Iterable, Iterator, Sequence
 from fnmatch import fnmatchcase

@@ -1,7 +1,5 @@
 """Follow each path through a shell script. A condition whose result is not known leads to both of its branches."""
 
-from __future__ import annotations
-
 import posixpath
 import re
 from collections.abc import Callable, Iterable, Sequence

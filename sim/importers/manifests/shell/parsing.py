@@ -1,7 +1,5 @@
 """Parse a shell script with tree-sitter's grammar for Bash."""
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 

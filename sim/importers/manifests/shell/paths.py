@@ -1,7 +1,5 @@
 """Split and merge the execution paths through a script."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The state of a shell on one path through a script."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """Expand the words of a shell command: quotes, parameters and integer arithmetic."""
 
-from __future__ import annotations
-
 import operator
 import posixpath
 import re

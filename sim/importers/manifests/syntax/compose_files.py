@@ -4,8 +4,6 @@ Source: the Compose specification (2025), "Merge", "Include" and "extends"; comp
 `loader/include.go` and `cli/options.go`.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Sequence

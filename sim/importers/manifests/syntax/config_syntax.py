@@ -1,7 +1,5 @@
 """Flatten configuration files into named values: INI, properties, Apache's directives, XML attributes and YAML."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator
 from itertools import islice

@@ -4,8 +4,6 @@ Only FROM, ARG, ENV, CMD, ENTRYPOINT, EXPOSE, WORKDIR, COPY and ADD are interpre
 Source: the Dockerfile reference of BuildKit at commit 73ed6825.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import posixpath

@@ -4,8 +4,6 @@ Scalars remain text, so `5000:80` is not a base-60 number and `no` is not a bool
 and never quote them, since these files hold secrets.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

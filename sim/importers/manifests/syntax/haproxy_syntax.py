@@ -3,8 +3,6 @@
 Source: HAProxy's configuration manual, 2.6, sections 2.4 (conditional blocks) and 4 (proxies).
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Container, Iterable, Iterator
 

@@ -4,8 +4,6 @@ Source: nginx 1.31.5, `ngx_conf_read_token` in src/core/ngx_conf_file.c. Message
 hold secrets.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace

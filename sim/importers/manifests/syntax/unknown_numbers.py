@@ -4,8 +4,6 @@ A count matters if two different numbers in its place give different results. Th
 precedence: an unknown `WEB_CONCURRENCY` does not matter beside `--workers 4`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import replace

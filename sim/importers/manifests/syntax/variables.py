@@ -4,8 +4,6 @@ Source: the Compose specification (2025), "Interpolation" and "env_file". The sh
 the same files give the same scenario everywhere.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Interpret HAProxy's `log-format`. Source: its configuration manual, version 2.6, §8.2.6 and §8.4."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Match log lines against a sequence of literal text and variables."""
 
-from __future__ import annotations
-
 import json
 import re
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """Interpret nginx's `log_format`. Source: logs written by nginx 1.22.1."""
 
-from __future__ import annotations
-
 import re
 
 from sim.importers.monitoring.log_entries import NO_STATUS, LineFields, nginx_line, unix_time_s

@@ -1,7 +1,5 @@
 """Parse `--log-format`: a format string, or the directive that defines it in nginx's or HAProxy's configuration."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

@@ -1,7 +1,5 @@
 """Deliver a planned message, and leave its connection as its packets and their acknowledgements would have."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state.codes import DATA, NONE

@@ -1,7 +1,5 @@
 """Turn plans into the packets that would exist now. Call this before the network or a connection is changed."""
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import address_of, call_by_address
 from sim.core.compiled.jit import f8, i8, kernel, void
 from sim.kernel.rpc.latency import network_site

@@ -4,8 +4,6 @@ A connect timeout is long, and would stay in the event heap well after its conne
 only once a handshake leaves this path, or has to wait for anything but the network.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void

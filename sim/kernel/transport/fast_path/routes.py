@@ -1,7 +1,5 @@
 """Whether a packet's route is healthy, and how long the packet takes on it."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel
 from sim.core.distributions.base import CONSTANT
 from sim.kernel.rpc.latency import network_site, sample_zone_latency

@@ -1,7 +1,5 @@
 """Send a request or a response: with a plan if its path is healthy, and otherwise as packets."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import codes, link_tables

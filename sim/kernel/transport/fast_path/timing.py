@@ -3,8 +3,6 @@
 The windows follow `streams.send_backlog` and `congestion.grown_window`, and the random draws are those of the packets.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

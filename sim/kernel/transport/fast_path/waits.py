@@ -1,7 +1,5 @@
 """Tell the critical paths what a planned message waits for. Nothing here affects the simulation."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import address_of, call_by_address

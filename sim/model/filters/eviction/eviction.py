@@ -1,7 +1,5 @@
 """The base class of cache eviction policies, and their registry."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, ClassVar
 

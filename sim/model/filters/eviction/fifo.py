@@ -1,7 +1,5 @@
 """`fifo`: evicts the oldest entry, however often it was used."""
 
-from __future__ import annotations
-
 from sim.model.filters.eviction.eviction import Eviction, register
 
 

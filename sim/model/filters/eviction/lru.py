@@ -1,7 +1,5 @@
 """`lru`: evicts the least recently used entry."""
 
-from __future__ import annotations
-
 from sim.kernel.rpc.caches import link_entry, unlink_entry
 from sim.model.filters.eviction.eviction import Eviction, register
 

@@ -1,7 +1,5 @@
 """`sieve`: evicts the first unvisited entry that its hand finds, moving from old to new."""
 
-from __future__ import annotations
-
 from sim.model.filters.eviction.eviction import Eviction, register
 
 

@@ -1,7 +1,5 @@
 """What the steps of this package share: their instruction, and their calls to stores."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

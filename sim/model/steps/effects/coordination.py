@@ -1,7 +1,5 @@
 """`saga` and `two_phase_commit`: two ways to make the effects of several services all happen, or none."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """`effect` and `undo`: record a business effect of the request, such as a charge, and reverse it."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.kernel.state.effect_tables import RECORD_EFFECT, RECORD_UNDO

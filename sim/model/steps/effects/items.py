@@ -5,8 +5,6 @@ loop is an item, and each callee of a fan-out, and each of several steps or bran
 `sim.kernel.effects.items` tracks them. A scenario without such a place gets no additional instructions.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

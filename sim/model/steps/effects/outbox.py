@@ -1,7 +1,5 @@
 """The transactional outbox: `outbox` inserts a row in a transaction, and a `relay` handles the committed rows."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial

@@ -1,7 +1,5 @@
 """Follow a handler's steps through calls, queues and outboxes."""
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """`transaction` commits effects atomically, and `idempotent` runs steps once per request."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import dataclass
 from typing import Annotated, Any

@@ -1,7 +1,5 @@
 """What the sections of a system's summary read."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The calls that cross regions, at low load and without faults."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple

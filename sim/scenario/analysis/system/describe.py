@@ -1,7 +1,5 @@
 """Describe the system of one variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

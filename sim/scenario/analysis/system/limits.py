@@ -1,7 +1,5 @@
 """The timeouts and retries of calls and queues, with the origin of each value."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 

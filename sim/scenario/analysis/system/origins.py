@@ -1,7 +1,5 @@
 """Say which line of a scenario has set the timeout, the deadline and the retries of a call."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

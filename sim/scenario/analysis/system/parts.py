@@ -1,7 +1,5 @@
 """The copies of each part of a system and where they run, and where its users are."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 

@@ -1,7 +1,5 @@
 """Describe the probes of each service, and whether the scenario or a default has set them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The scope of each lock and cache: which requests exclude each other, and which share entries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Literal

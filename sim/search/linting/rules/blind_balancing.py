@@ -1,7 +1,5 @@
 """Lint rule: with low-concurrency instances and a load-unaware balancer, requests queue while other instances idle."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.search.linting.figures import P99

@@ -1,7 +1,5 @@
 """Lint rule: retries that ignore `Retry-After` are used up within the fixed window that rejected the first attempt."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Lint rule: when a popular entry of a shared cache expires, all requests for it repeat the same expensive call."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.numbers import format_quantity

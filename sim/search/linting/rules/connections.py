@@ -1,7 +1,5 @@
 """Lint rule: pools that exceed a server's connection limit, and the other hazards in `sim.engine.observed.hazards`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.units import ascii_duration

@@ -1,7 +1,5 @@
 """Lint rule: without a PodDisruptionBudget, a node upgrade evicts instances before their replacements are ready."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The lint rule for effects that a retry, a hedge or a redelivery can repeat."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial

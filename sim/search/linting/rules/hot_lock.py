@@ -4,8 +4,6 @@ A lock that is held for H seconds saturates at 1 / H requests a second. If it is
 H includes that service's latency, so a small delay there lowers the capacity here.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ Such retries multiply: three layers of 3 attempts each send 27 requests to a ser
 Source: Beyer et al., Site Reliability Engineering, 2016, chapter 22 ("Addressing Cascading Failures").
 """
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lint rule: an exclusive table lock without `wait` (`lock_timeout`) blocks all later requests while it waits."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.search.linting.rule import LintFix, LintSuspicion, rule

@@ -1,7 +1,5 @@
 """Lint rule: a service with a worker pool calls itself, and deadlocks once all workers wait for another worker."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.model import Threads

@@ -1,7 +1,5 @@
 """Lint rule: without a timeout, callers of a hung service wait forever and hold their workers meanwhile."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lint rule: a service is saturated at the scenario's own load, even with all instances that autoscaling may start."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lint rule: an instance that exits at once on SIGTERM refuses requests from clients that still route to it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.units import ascii_duration

@@ -1,7 +1,5 @@
 """Lint rule: probes share a queue with requests, so a busy instance looks dead and its load moves to the others."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.core.numbers import format_configured_duration

@@ -4,8 +4,6 @@ With N replicas, a read of R of them sees the last write to W of them only if R 
 replicas are up than its level needs.
 """
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lint rule: when a server of long-lived connections dies, all its clients reconnect at once."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.accounting.mechanisms.clients import absorption_s, spread_reconnects

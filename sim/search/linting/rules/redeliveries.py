@@ -1,7 +1,5 @@
 """Lint rules for queues, such as those of SQS, that deliver a message again when its visibility timeout expires."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from typing import NamedTuple

@@ -5,8 +5,6 @@ attempts. If that exceeds its capacity, the queue never drains (Bronson et al., 
 Systems", HotOS 2021).
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Lint rule: a timeout below the callee's p99 latency discards healthy responses."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

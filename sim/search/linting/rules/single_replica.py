@@ -1,7 +1,5 @@
 """Lint rule: a service or store has a single instance, so all requests that need it fail when that process dies."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import fields
 

@@ -1,7 +1,5 @@
 """Lint rule: a CPU limit throttles a container for the rest of each period in which it has used up its quota."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.accounting.mechanisms.machines import without_cpu_limit

@@ -1,7 +1,5 @@
 """Lint rule: clients without a bounded pool exhaust a server's connection limit during a short stall."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Iterator

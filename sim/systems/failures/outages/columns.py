@@ -1,7 +1,5 @@
 """Find the columns of a file of outages: those that the scenario names, and the others by names and cells."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Pair the rows that start outages with the rows that end them."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict, deque
 from collections.abc import Sequence

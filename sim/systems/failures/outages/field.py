@@ -1,7 +1,5 @@
 """The pydantic field for the key `outages`."""
 
-from __future__ import annotations
-
 from typing import Annotated, Any
 
 from pydantic import ValidationInfo

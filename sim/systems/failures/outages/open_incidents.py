@@ -1,7 +1,5 @@
 """Tell an incident that is still open from a row whose end was forgotten."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

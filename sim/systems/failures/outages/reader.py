@@ -1,7 +1,5 @@
 """Read the file that `outages` names."""
 
-from __future__ import annotations
-
 import math
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The outages of a file by target, and the schedules that they give to the targets of a fault."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Join times of day with the dates that a file of outages has in other columns, as in `Date,Start time,End time`."""
 
-from __future__ import annotations
-
 import re
 
 from sim.core.errors import DsimError

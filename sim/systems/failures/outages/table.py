@@ -1,7 +1,5 @@
 """A file of outages as a table of texts, with its filter and the errors that name a line."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Read the times and durations in a file of outages: dates, Unix times, spreadsheet days, or elapsed times."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -4,8 +4,6 @@ On wasip1 no signal ever arrives, and Go waits for one in a busy loop (`notetsle
 its scheduler never polls stdin again. The functions that wait are therefore emptied in the loaded copy of the program.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 WAITING_FUNCTIONS = b"os_signal.loop", b"os_signal.signalWaitUntilIdle"

@@ -4,8 +4,6 @@ wasmtime converts the arguments and the result of a Python function slowly. A ge
 them through a memory of its own, and answers the most frequent call, for the clock, without Python.
 """
 
-from __future__ import annotations
-
 import json
 import struct
 from collections.abc import Callable

@@ -3,8 +3,6 @@
 Only one thread runs at a time, and the simulation decides which, so a run repeats exactly.
 """
 
-from __future__ import annotations
-
 import threading
 from collections import deque
 from time import process_time

@@ -3,8 +3,6 @@
 Each public method is one call, and returns an error number or None. Arguments that end in `_at` are addresses.
 """
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Configuration of a Raft member, and quorum arithmetic."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 

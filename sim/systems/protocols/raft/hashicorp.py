@@ -5,8 +5,6 @@ Source: hashicorp/raft 1.3 to 1.7, raft.go (`runFollower`, `requestVote`, `check
 heartbeat; the original checks when the lease may have expired.
 """
 
-from __future__ import annotations
-
 from sim.systems.protocols.raft.messages import VoteRequest
 from sim.systems.protocols.raft.raft import Raft
 

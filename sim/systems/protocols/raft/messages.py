@@ -5,8 +5,6 @@ thesis for PreVote (9.6) and leadership transfer (3.10). `term` is the sender's,
 term after it and is granted for that term.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 

@@ -6,8 +6,6 @@ that of etcd-io/raft: messages in, messages out, no clock and no sockets. The lo
 (`sim.kernel.replication.log`); what an election needs to know of it comes from `Entries`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Literal, Protocol

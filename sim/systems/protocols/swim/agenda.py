@@ -1,7 +1,5 @@
 """Timers of a SWIM member: a heap of deadlines, driven by the time that the caller passes in."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from heapq import heappop, heappush
 from math import ceil, inf

@@ -5,8 +5,6 @@ overrides both; only the member itself raises its incarnation, to refute. So a d
 incarnation, as long as its death is remembered (`gossip_to_the_dead_s`, plus the rest of a probe round).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 
 from sim.systems.protocols.swim.agenda import TimerQueue

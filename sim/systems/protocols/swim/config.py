@@ -3,8 +3,6 @@
 Source: memberlist 0.5, `util.go`. Logarithms are base 10, except for the push-pull interval.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from functools import cache
 from math import ceil, floor, log, log2, log10

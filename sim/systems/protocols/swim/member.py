@@ -8,8 +8,6 @@ Absent: encryption, compression and metadata; the merging of two nodes with one 
 limits. A stream's timeout does not hold up the next push-pull.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import count

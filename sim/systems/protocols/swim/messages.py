@@ -1,7 +1,5 @@
 """SWIM messages and the broadcast queue. A datagram is a tuple: one message, followed by piggybacked gossip."""
 
-from __future__ import annotations
-
 from heapq import heappop, heappush
 from typing import Any, Literal, NamedTuple
 

@@ -7,8 +7,6 @@ nack leaves 0.5 s after the request, which is after the 1 s deadline of an unsca
 second failure on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any

@@ -6,8 +6,6 @@ for each round (SWIM §4.3). The shuffle depends only on the round's number, so 
 built lazily.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection, Iterable
 from copy import copy
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """What is known about a hosted application before a run: its modules, and the packages that instances must share."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import suppress

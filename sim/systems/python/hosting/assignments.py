@@ -1,7 +1,5 @@
 """Find the statements that change an imported module, such as `json.cache = {}` or `ENCODERS[Money] = str`."""
 
-from __future__ import annotations
-
 import ast
 from collections.abc import Iterable, Iterator
 from functools import lru_cache

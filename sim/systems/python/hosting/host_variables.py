@@ -4,8 +4,6 @@ The host runs only once, so after `from shop import create_app` it has one funct
 instance's turns, such a variable holds that instance's copy instead.
 """
 
-from __future__ import annotations
-
 import logging
 import re
 import sys

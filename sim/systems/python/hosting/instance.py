@@ -1,7 +1,5 @@
 """The modules, import path and environment of one life of an instance, and the switch between such lives."""
 
-from __future__ import annotations
-
 import builtins
 import importlib
 import sys

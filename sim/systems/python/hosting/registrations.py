@@ -3,8 +3,6 @@
 Django's signals register finalizers, Loguru an exit handler, and many libraries a log handler.
 """
 
-from __future__ import annotations
-
 import logging
 import sys
 import weakref

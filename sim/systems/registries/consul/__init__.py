@@ -12,8 +12,6 @@ separately; there is one datacenter, without ACLs, agent caches or autopilot; sc
 checks are left out; clients outside all nodes query the servers directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar

@@ -6,8 +6,6 @@ interval, the next an interval after the last ended), `agent/local/state.go` (wh
 `anti_entropy.py` says when), `agent/consul/client_serf.go` (the agent uses the servers that gossip lists as alive).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial

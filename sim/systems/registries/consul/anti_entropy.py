@@ -5,8 +5,6 @@ and is not repeated if it fails. A full one compares everything: periodically, a
 is elected. After a full one has failed, changes wait for its retry.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Literal
 

@@ -7,8 +7,6 @@ probes each server and its agent, and allows them the shortest time in which Ser
 all live servers, not to one; a request to a dead agent waits as if there were no leader, instead of being refused.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from sim.core.names import SOURCE

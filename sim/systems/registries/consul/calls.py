@@ -9,8 +9,6 @@ Departures: the pause before a retry is random, as in Consul 1.7, whereas later 
 stay open; an agent does not move to another server every few minutes to balance the load.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, NamedTuple

@@ -1,8 +1,6 @@
 """The catalog that Consul's servers replicate: nodes, instances with their checks, sessions and locks (Consul 1.17,
 `agent/consul/state`). It is a pure state machine; each change carries the index of its log entry."""
 
-from __future__ import annotations
-
 from typing import Any, Literal, NamedTuple
 
 Status = Literal["passing", "critical"]

@@ -6,8 +6,6 @@ meanwhile. A process that starts has no list until its first query succeeds. Sou
 `api/watch/plan.go`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -6,8 +6,6 @@ After a session is destroyed, its keys cannot be acquired during the lock delay;
 holder, and retries after 5 s. The key's LockIndex is the fencing token. Consul refuses a TTL below 10 s.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Protocol

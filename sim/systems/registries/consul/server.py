@@ -7,8 +7,6 @@ A server that is told to stop (SIGTERM) does not leave and hands nothing over: `
 false for servers, and `ConsulServer.Shutdown` stops Raft as it is (`Leave` alone transfers the leadership).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass

@@ -6,8 +6,6 @@ starts a whole TTL). Consul leaves the reports to the application. Here a backgr
 two thirds of the TTL, as Spring Cloud Consul does (`HeartbeatProperties`). It does not test the instance's endpoints.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from math import inf

@@ -15,8 +15,6 @@ domain of the search list (three in a Kubernetes pod). If one of those lookups g
 name itself and musl gives up.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, Literal

@@ -4,8 +4,6 @@ Queries are datagrams, retried after a timeout (RFC 1035, section 4.2.1; RFC 776
 does not wait for that timeout if the server's machine refuses the query (res_send.c, which connects its socket).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple

@@ -14,8 +14,6 @@ transfer (`server.go`: `MoveLeader`). Real etcd waits up to `ReqTimeout` if the 
 exits immediately.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, Literal

@@ -5,8 +5,6 @@ Departures: a read that is in flight when its connection breaks fails, whereas c
 assumed to send to each member at least every 15 s, so that its connections are never idle.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import TYPE_CHECKING
 

@@ -4,8 +4,6 @@ Source: etcd's `clientv3` 3.4 and 3.5: `watch.go` (a broken stream is opened ane
 after the last that was received), `retry_interceptor.go`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial

@@ -5,8 +5,6 @@ connections; backoff is as in gRPC's connection-backoff.md. TCP keep-alives are 
 by default; with them, their timeout is also the socket's TCP_USER_TIMEOUT.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from functools import partial

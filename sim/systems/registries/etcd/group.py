@@ -5,8 +5,6 @@ then a watch: `clientv3/naming`). etcd leaves the handling of a lost lease to th
 registers again, as most libraries do, retrying after the setting `retry_s`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 

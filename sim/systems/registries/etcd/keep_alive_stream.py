@@ -5,8 +5,6 @@ and only then reads the next; the first error ends the stream. Departure: the ke
 same moment, for different leases, are served together.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from functools import partial

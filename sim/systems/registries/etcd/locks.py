@@ -7,8 +7,6 @@ lease), so a release wakes one waiter. The key's create revision is the fencing 
 session has ended only if it checks `Session.Done`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Any
 

@@ -6,8 +6,6 @@ there is one idle connection to each peer, whereas etcd keeps as many as it has 
 together with its SYN.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 

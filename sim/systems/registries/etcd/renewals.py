@@ -5,8 +5,6 @@ check after a third of the TTL. It gives up a lease that has not been confirmed 
 lease if its first keep-alive is not confirmed within 5 s.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from math import ceil, floor, inf

@@ -9,8 +9,6 @@ A follower waits for the leader's answer to a keep-alive for its whole request t
 elected meanwhile (`LeaseRenew`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import cached_property, partial

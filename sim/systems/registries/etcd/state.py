@@ -7,8 +7,6 @@ calls it. Absent: checkpoints of remaining times (off by default in both version
 more than 1000 leases after a change of leaders.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from math import ceil, inf

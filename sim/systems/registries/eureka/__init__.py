@@ -11,8 +11,6 @@ register with each other; a client sticks to its server while it answers, instea
 zones are ignored.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar

@@ -4,8 +4,6 @@ Read in Eureka 1.10: `DiscoveryClient` (HeartbeatThread, CacheRefreshThread, shu
 `TimedSupervisorTask`, `RetryableEurekaHttpClient`; Ribbon 2.3 `PollingServerListUpdater`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 

@@ -5,8 +5,6 @@ updateRenewsPerMinThreshold, EvictionTask.getCompensationTimeMs), `PeerAwareInst
 (isLeaseExpirationEnabled, updateRenewalThreshold, openForTraffic) and `MeasuredRate`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple

@@ -10,8 +10,6 @@ failed registry after 5 s; a v2 client would retry at every call, here once a se
 process, like `registry/memory`; multicast DNS, go-micro's default for development, is not modelled.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar

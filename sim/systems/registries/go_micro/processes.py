@@ -5,8 +5,6 @@ neither that nor a renewal is sent to watchers), `server/rpc_server.go` (Start, 
 (get, set, update, run). An expired cache is refreshed at the next call; here clients are assumed to call constantly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf

@@ -21,8 +21,6 @@ have no priority and fairness queues; a pod without a readiness probe is ready o
 one gets requests while it boots.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar

@@ -9,8 +9,6 @@ markPodsNotReady), `pkg/controller/endpointslice`, client-go `leaderelection`. T
 without latency, and share its state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 

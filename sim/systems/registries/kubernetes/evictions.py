@@ -10,8 +10,6 @@ Departures: only nodes that can run a listed service or one of its callers count
 tainted only at the controller's checks.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection
 from functools import partial

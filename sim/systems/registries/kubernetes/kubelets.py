@@ -1,7 +1,5 @@
 """The model component for liveness and startup probes. Their logic is in `sim.systems.registries.kubernetes.probes`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import TYPE_CHECKING

@@ -1,5 +1,3 @@
 """Component names that several modules of the Kubernetes model share."""
 
-from __future__ import annotations
-
 KUBELETS = "kubelet"

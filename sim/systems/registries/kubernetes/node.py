@@ -5,8 +5,6 @@ Kubernetes 1.31: `pkg/kubelet/prober` (worker.doProbe), `pkg/kubelet/status` (sy
 `pkg/proxy/iptables` (syncProxyRules behind a `BoundedFrequencyRunner`), client-go `reflector`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from math import inf

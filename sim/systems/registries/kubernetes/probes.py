@@ -9,8 +9,6 @@ Differences from Kubernetes: a new container's failure count starts at 0, and a 
 Source: Kubernetes 1.35, `worker.doProbe` in `pkg/kubelet/prober`, `computePodActions` in `pkg/kubelet/kuberuntime`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from functools import partial
 

@@ -4,8 +4,6 @@ As in Kubernetes 1.31, a read-modify-write succeeds only if there was no write i
 `Endpoints` are checked by their version, `LeaderLease` by the lease's renewal count.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from typing import NamedTuple

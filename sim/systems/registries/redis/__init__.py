@@ -9,8 +9,6 @@ Redis 7.0 and its Sentinel, read in the sources that the modules of this folder 
 that is set again every 10 s, and clients that scan for them every 5 s, are this model's own choices.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property

@@ -5,8 +5,6 @@ it, and asks again when a command fails or is rejected as read-only. It does not
 notifications.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING

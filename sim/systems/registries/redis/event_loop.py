@@ -5,8 +5,6 @@ sentinelReconnectInstance, sentinelSendPing, sentinelPingReplyCallback, sentinel
 connections are in whole milliseconds, as `mstime()` gives them.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable

@@ -8,8 +8,6 @@ Departures: sentinels know each other and all servers from the start, and send h
 through the servers' channels; scripts and priorities are not modelled.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Literal

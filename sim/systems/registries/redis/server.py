@@ -4,8 +4,6 @@ Redis 7.0: `replication.c` (replicationCron, shiftReplicationId), `expire.c`. Wh
 there is no persistence. A replica that lost its primary tries again every second.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from math import inf

@@ -7,8 +7,6 @@ period ends, they are drawn anew, as at the start of a run.
 If messages are traced, the sentinels send them all, and still draw their phases anew, so that results are the same.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.engine.cluster import Cluster

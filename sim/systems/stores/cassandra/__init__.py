@@ -10,8 +10,6 @@ coordinating takes no CPU; there is no dynamic snitch, token-aware driver, anti-
 goes to each remote replica directly, not through one forwarder per datacenter.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Consistency levels: how many replicas must respond to a request."""
 
-from __future__ import annotations
-
 Level = int | str
 """A number of replicas, `quorum`, `all`, `local_one` or `local_quorum`."""
 _NAMED: dict[str, Level] = {"one": 1, "two": 2, "three": 3}

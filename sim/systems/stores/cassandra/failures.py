@@ -1,7 +1,5 @@
 """The measure of requests that a Cassandra store failed, by cause. Their callers only see an `error`."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The locations of servers, and the partitions of keys."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from sim.core.compiled.draws import draw

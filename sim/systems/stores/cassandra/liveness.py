@@ -8,8 +8,6 @@ A driver also stops using a server as soon as its connection is reset (Java driv
 `CqlRequestHandler.sendRequest`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The steps by which a server coordinates a read or a write, and by which a replica responds."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

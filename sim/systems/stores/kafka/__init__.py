@@ -7,8 +7,6 @@ broker is fenced, and has no `consumer` protocol for production. 4.1 adds eligib
 Not modelled: transactions, compaction, compression, quotas, share groups, reading from followers, and reads from disks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, MutableMapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar

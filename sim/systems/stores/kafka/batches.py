@@ -1,7 +1,5 @@
 """Completion of a producer's batches: acknowledged, failed, lost, or requeued for a retry (`producers.py`)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging.completion import release_message_from_request
 from sim.kernel.metrics.measure import count_offered_request, count_outcome

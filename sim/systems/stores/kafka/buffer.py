@@ -7,8 +7,6 @@ Meanwhile no batch lingers. After `max.block.ms` the send fails; `KafkaProducer.
 Departure: each topic has its own buffer in a producer.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -10,8 +10,6 @@ Departures from Kafka: a busy consumer has always prefetched its next records, s
 waits only for the bytes of the previous poll. A consumer learns of a new leader immediately.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.rpc.call_completion import cancel_call
 from sim.kernel.rpc.calls import start_call

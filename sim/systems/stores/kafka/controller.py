@@ -19,8 +19,6 @@ Since 4.0, the controller checks for expired sessions eight times per session ti
 Departures from Kafka: the first controller that reaches a majority wins in the first round; its decisions take no time.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.io_jobs import disk_time
 from sim.kernel.state.codes import NONE

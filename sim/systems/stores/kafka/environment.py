@@ -1,8 +1,6 @@
 """Kafka's use of the stores' environment (`sim.systems.stores.environment`). Only records queue at links
 (`transfers.py`)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state.rows import is_instance_up
 from sim.kernel.state.tables import STATE

@@ -14,8 +14,6 @@ Differences from Kafka: a group reads one topic; heartbeats are not simulated, b
 can; a member's messages reach its coordinator instantly.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void

@@ -5,8 +5,6 @@ blocking, only the offsets whose predecessors are finished. Before it rejoins it
 records that it has started.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

@@ -9,8 +9,6 @@ Departures from Kafka: each partition has its own fetches; records that a new le
 replicas at once; the page cache accepts bytes no faster than the disk does.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.rpc.shards import queue_offset
 from sim.kernel.state.codes import NONE

@@ -3,8 +3,6 @@
 At time 0 all replicas are in sync, the preferred replicas lead, and each group has assigned its partitions.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -12,8 +12,6 @@ Departures from Kafka: each partition has its own requests and connection, so re
 a batch that expires in flight closes its connection, so the batches behind it are resent.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes, path_codes

@@ -1,7 +1,5 @@
 """Handling of native Kafka configuration properties that are not simple aliases of dsim keys."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, MutableMapping
 from typing import Any

@@ -4,8 +4,6 @@ A record that is removed before a handler has processed it counts as failed, unl
 it.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.addresses import prefetch

@@ -1,7 +1,5 @@
 """Kafka's entry point for the kernel (`sim.kernel.messaging.queues`): dispatches hooks, timers and I/O completions."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, void

@@ -4,8 +4,6 @@ Defaults: `ProducerConfig.java`, `ConsumerConfig.java` and `GroupCoordinatorConf
 leaves failures to the application; here it handles them as Spring for Apache Kafka 3.3 does (`DefaultErrorHandler`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, MutableMapping
 from dataclasses import dataclass
 from math import inf

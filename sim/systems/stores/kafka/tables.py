@@ -3,8 +3,6 @@
 Times are in seconds. A row number of -1 means none. A row's `stamp` is incremented to invalidate its pending events.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.addresses import make_record_accessor
 from sim.core.compiled.row_types import row
 from sim.kernel.state.tables import ATTEMPTS, CAPACITY, SOURCES

@@ -1,7 +1,5 @@
 """Send records between clients and brokers. They share links and interfaces with all other traffic."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, f8, i8, kernel
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE

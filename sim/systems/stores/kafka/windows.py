@@ -9,8 +9,6 @@ Differences from Flink: window state survives every crash, as with checkpoints; 
 records match in a join.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import f8, i8, kernel, void

@@ -11,8 +11,6 @@ Departures from memcached: one server; a page stays with the class that took it 
 eventually reassign it; all parts of a value above 512 KiB come from pages of the largest class.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

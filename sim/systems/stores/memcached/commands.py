@@ -9,8 +9,6 @@ expired item stays until it is requested or reaches the end of its queue, wherea
 are exact, not whole seconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Slab classes and the memory that an item occupies (`slabs_init` in slabs.c, `do_item_alloc` in items.c)."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 
 PAGE = float(1 << 20)

@@ -14,8 +14,6 @@ Departures from the real system: the distributed configuration store (DCS) is NA
 demotion and startup take no time apart from `start`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

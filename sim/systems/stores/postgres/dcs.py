@@ -1,7 +1,5 @@
 """Patroni's distributed configuration store (DCS), with the leader lock, the members and the failover candidates."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from math import inf

@@ -10,8 +10,6 @@ is marked down twice as late as one that refuses them.
 Departure from the real system: the proxy adds no network hop.
 """
 
-from __future__ import annotations
-
 from functools import cached_property, partial
 from math import inf
 from typing import TYPE_CHECKING, Any

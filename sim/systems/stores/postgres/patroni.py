@@ -5,8 +5,6 @@ Follows `ha.py` of Patroni 4.1; docstrings name the corresponding functions. Eac
 load its member key expires just after a cycle of the primary. `tests/validation/real/patroni` has measurements of 5.0.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple

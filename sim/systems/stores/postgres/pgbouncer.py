@@ -9,8 +9,6 @@ Differences from PgBouncer: each request outside a `lock` step is one transactio
 and dies with its server; in `transaction` mode, requests wait without a timeout.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal

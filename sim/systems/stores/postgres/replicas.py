@@ -1,7 +1,5 @@
 """The key `replicas` of a database: a number, or the region of each replica."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final

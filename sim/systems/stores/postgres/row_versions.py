@@ -4,8 +4,6 @@ A read is stale if the WAL that its server has replayed lacks the last acknowled
 checks are compiled steps that take no simulated time. `sim.kernel.rpc.versions` remembers the writes.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 

@@ -1,7 +1,5 @@
 """The scenario key `tables`: the unique columns and the initial rows that processes find."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path

@@ -9,8 +9,6 @@ each `write` in a transaction waits for its own commit; the transaction of a cli
 calls outside `lock` steps take no locks.
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from dataclasses import dataclass, field
 from functools import partial

@@ -18,8 +18,6 @@ takes no time; a standby reports its position every 5 s, which is also its recon
 (`wal_retrieve_retry_interval`).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

@@ -3,8 +3,6 @@
 `sim.systems.stores.postgres.wal` describes the whole model and its sources.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.replication import messages, proposals, replicas
 from sim.kernel.replication.epochs import contains_entry

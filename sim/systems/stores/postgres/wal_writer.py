@@ -3,8 +3,6 @@
 `sim.systems.stores.postgres.wal` describes the whole model and its sources.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void

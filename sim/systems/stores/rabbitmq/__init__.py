@@ -16,8 +16,6 @@ kB messages. Here all of it is spent before the message is enqueued.
 Not modelled: several members, classic queues and transient messages, exchanges, priorities, TTLs and length limits.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar

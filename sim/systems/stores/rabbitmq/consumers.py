@@ -9,8 +9,6 @@ A message that was acknowledged when its job began stays in its consumer's list,
 real broker has forgotten it, so nothing that happens to the connection or to the broker brings it back.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive, uniform

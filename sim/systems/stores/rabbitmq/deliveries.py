@@ -1,8 +1,6 @@
 """Round-robin delivery of queued messages to consumers with prefetch credit (`checkout` and `service_queue` in
 rabbit_fifo.erl)."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.jit import b1, i8, kernel, void

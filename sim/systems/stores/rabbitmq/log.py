@@ -3,8 +3,6 @@
 Commands that arrive during a write are batched into the next one, with a single flush (Ra, ra_log_wal.erl).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

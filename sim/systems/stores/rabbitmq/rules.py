@@ -11,8 +11,6 @@ Handlers that still finish are duplicated work, because their acknowledgements a
 Departures from RabbitMQ: one member per queue, so no quorum; each delivery is a separate call, not part of one stream.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ClassVar

@@ -10,8 +10,6 @@ CPU time, including the operating system's network code: servers without pipelin
 "Redis benchmark").
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

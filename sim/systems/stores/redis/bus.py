@@ -4,8 +4,6 @@ Follows `cluster_legacy.c` of Redis 7.4; docstrings name the corresponding funct
 all servers and shards; slots and replicas never migrate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from math import inf

@@ -4,8 +4,6 @@ Follows `evict.c`, `expire.c`, `db.c` and `dict.c` of Redis 7.4, with two depart
 independently, whereas Redis takes neighbours in its hash table; and the search for expired keys takes no time.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Any

@@ -4,8 +4,6 @@ Only primaries maintain their tables. When a replica's link breaks, it gets a sn
 that had not arrived (`replication`). That is loaded into the table when the replica is promoted.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from copy import deepcopy
 from dataclasses import dataclass, field

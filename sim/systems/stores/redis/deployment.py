@@ -1,7 +1,5 @@
 """A running Redis store: its servers, its sentinels, and the clients that discover its primaries."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from math import inf
 from statistics import fmean

@@ -1,7 +1,5 @@
 """Let the commands of processes (`sim.systems.stores.redis.data`) use a server's entries, memory and role."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.kernel.rpc.hooked import register_hook_plugin

@@ -5,8 +5,6 @@ redis-py 5's `Lock`. The key is replicated like any write, so two clients may ho
 no fencing token.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable
 from dataclasses import dataclass

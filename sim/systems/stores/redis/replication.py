@@ -8,8 +8,6 @@ Assumptions: each write is one packet, which takes the link's mean latency and i
 `ideal`. Writes queue behind each other for the bandwidth, but not behind other traffic.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from math import inf
 from statistics import fmean

@@ -7,8 +7,6 @@ Nothing is persisted: a restarted server is empty, and so are the replicas that 
 Departures from Redis: a full resynchronization takes no time; packet loss does not lengthen the setting `wait`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf

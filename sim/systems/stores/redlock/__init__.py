@@ -7,8 +7,6 @@ clock that jumps forward ends locks early. The client computes the lock's validi
 (Kleppmann 2016) and never renews a lease.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar

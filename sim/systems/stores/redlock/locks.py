@@ -1,7 +1,5 @@
 """The server and client processes of a Redlock store."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import count

@@ -11,8 +11,6 @@ Not modelled: FIFO queues, delays of new messages, retention, extending a timeou
 SQS itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any

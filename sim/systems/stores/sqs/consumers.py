@@ -4,8 +4,6 @@ An instance receives until it holds `prefetch` messages whenever one of its hand
 open while it has a free worker. A message's timeout runs while the message waits for a worker.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import b1, i8, kernel, void
 from sim.kernel.messaging.completion import free_message
 from sim.kernel.messaging.deliveries import flow_of, has_retries_left, new_delivery

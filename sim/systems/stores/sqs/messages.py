@@ -1,7 +1,5 @@
 """The life of a message in SQS: sent, hidden by a receive, visible again, and deleted or dead-lettered."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import i8, kernel, void
 from sim.kernel.messaging import repeats
 from sim.kernel.messaging.completion import free_message, release_message_from_request

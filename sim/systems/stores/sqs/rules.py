@@ -1,7 +1,5 @@
 """The entry point of SQS for the kernel (`sim.kernel.messaging.queues`), and the code that fills its tables."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The scenario keys of an SQS queue and of its consumers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import ClassVar, Literal
 

@@ -1,7 +1,5 @@
 """The state of an SQS store, in addition to the kernel's tables of queues, consumers and messages."""
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import kernel
 from sim.core.compiled.row_types import row
 from sim.kernel.state.hooks import arena_records

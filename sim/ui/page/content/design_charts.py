@@ -1,7 +1,5 @@
 """The charts that follow from a design: instances of autoscalers, backlogs of queues, and hit ratios of caches."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple

@@ -1,7 +1,5 @@
 """Describe what changed between two page states and its effect, by comparing paired runs on the same random numbers."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The tables of `dsim compare` for a state of the page, for its whole runs or for a selected period."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The table of endpoints and jobs, for whole runs or for a period. It is a view of `Results.select`."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The runs of a state of the page, with the headline of the default output and a marker for each run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property

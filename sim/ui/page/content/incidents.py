@@ -1,7 +1,5 @@
 """The faults of a run and the control plane's reactions, for the page's timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import reduce
 from typing import Any

@@ -1,7 +1,5 @@
 """The event log of a part of a run, from which the page shows what happens inside a system."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The long run of a page state. A worker estimates it after the first answer, which therefore never waits for it."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """The moments of a run to which the page can jump, and the network faults that it draws."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Who uses a part of the system: the calls of each flow, and its share of the part's resources."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

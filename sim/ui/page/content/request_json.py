@@ -1,7 +1,5 @@
 """One traced request as JSON for the page: a sentence, and a bar for each attempt."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Data for the page from traced requests: the path of a single request, and the animated messages."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A sentence on where one request spent its time, with the activities of the breakdown."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 
 from sim.answer.causes.failures import WORDS

@@ -1,7 +1,5 @@
 """When the jobs that run once or on a schedule were running, for the page's timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import numpy as np

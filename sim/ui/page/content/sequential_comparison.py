@@ -4,8 +4,6 @@ The interim analyses and their confidence levels are those of `dsim compare --un
 inflate the error rate.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.core.statistics.means import CONFIDENCE

@@ -1,7 +1,5 @@
 """Find the simplifications that apply to a scenario: the entries of `modelled.toml` whose keys it uses."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """The layout of a system for the page: machines are rows, services are columns, and cells hold the instances."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Tables of text as JSON for the page."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from sim.core.grid import TextTable

@@ -1,7 +1,5 @@
 """Time series of a run for the page: for all traffic, and for each cell of the layout."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Build the JSON that the page draws from the runs of one combination of variant, sliders and faults."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field, replace

@@ -3,8 +3,6 @@
 A page state is `{"variant": …, "set": {key: value}, "acts": [{"do", "target", "at_s", "for_s"}]}`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 

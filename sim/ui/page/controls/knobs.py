@@ -4,8 +4,6 @@ They are offered in this order: those declared under `play:`, the load, the keys
 `suggested_controls` picks, and those that a sensitivity probe found to matter.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Readable labels for scenario keys and values: `Timeout of calls` and `200 ms` for `defaults.calls.timeout`."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Any

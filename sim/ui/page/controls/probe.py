@@ -4,8 +4,6 @@ A timeout, say, changes nothing in a healthy system and decides everything under
 numbers, so that small differences show.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Awaitable, Callable, Iterator

@@ -1,7 +1,5 @@
 """Controls that the page offers from the start, chosen from the scenario without simulating it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Any

@@ -1,7 +1,5 @@
 """The individual values of a scenario file: describe which ones an edit changed, and make a slider for any number."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Apply the canvas's gestures to the scenario's text, and describe that text for drawing."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The page of a scenario that a program or a notebook holds, which may use that program's classes and functions."""
 
-from __future__ import annotations
-
 from sim.core.errors import DsimError
 from sim.core.plugins import loaded_plugins
 from sim.experiment.running.user_code import PackedCode, UserCode, code_used_by

@@ -3,8 +3,6 @@
 A link ends with `#link=` and gzipped JSON in URL-safe base64; `link.ts` writes it and reads the other fields.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import asdict, dataclass

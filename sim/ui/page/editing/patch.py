@@ -1,7 +1,5 @@
 """Export the changes made on the page as a new variant or as faults: as text to copy, or written into the file."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path

@@ -3,8 +3,6 @@
 The page loads the outline as data, so a new key or policy needs no new build of its scripts.
 """
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from typing import Any

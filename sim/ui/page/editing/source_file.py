@@ -3,8 +3,6 @@
 If the file becomes invalid, the page shows the error and continues with the last valid version.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -1,7 +1,5 @@
 """The picture of machines for a new drawing that cannot be simulated yet, because it lacks users or a service."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

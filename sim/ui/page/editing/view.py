@@ -1,7 +1,5 @@
 """What the page shows when it opens a scenario: `view` under `x-canvas`."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

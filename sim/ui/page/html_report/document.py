@@ -1,7 +1,5 @@
 """Render the page as one HTML file that works without a server, between a summary and the details."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Tables and paragraphs of an HTML report. `table.ts` builds the same tables in the browser."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from html import escape
 

@@ -1,7 +1,5 @@
 """Precompute everything that an HTML report shows: each variant as written, and each position of its sliders."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from copy import copy

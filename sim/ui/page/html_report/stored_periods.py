@@ -1,7 +1,5 @@
 """The sums from which an HTML report computes the figures of any period, without a simulator."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 

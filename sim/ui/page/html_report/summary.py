@@ -1,7 +1,5 @@
 """The first section of an HTML report: the slide, and below it the tables behind each verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from html import escape
 

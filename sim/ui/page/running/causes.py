@@ -1,7 +1,5 @@
 """Test the cause of a page state's harm, with reruns in the page's worker processes."""
 
-from __future__ import annotations
-
 from sim.answer.diagnosis import needs_reruns
 from sim.search.causes.why import prove_cause
 from sim.ui.page.content.view_data import SimulatedState

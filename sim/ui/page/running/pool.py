@@ -1,7 +1,5 @@
 """The pool of two worker processes behind the page: a first run with live progress, and further replications."""
 
-from __future__ import annotations
-
 import asyncio
 import pickle
 import subprocess

@@ -3,8 +3,6 @@
 This module imports nothing slow, so that the workers can start before the rest of the program has loaded.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -3,8 +3,6 @@
 Jobs arrive on standard input and replies leave on standard output; a plugin's prints go to standard error.
 """
 
-from __future__ import annotations
-
 import os
 import pickle
 import signal

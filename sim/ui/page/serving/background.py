@@ -1,7 +1,5 @@
 """Serve the page of a scenario in memory from a thread of the program that holds it."""
 
-from __future__ import annotations
-
 from socket import socket
 from threading import Thread
 

@@ -1,7 +1,5 @@
 """Answer the page's requests when they arrive as numbered messages. `data/channel.ts` sends them."""
 
-from __future__ import annotations
-
 import asyncio
 import traceback
 from collections.abc import AsyncIterator, Callable

@@ -1,7 +1,5 @@
 """Answer the page's requests, whichever transport carries them: HTTP in `dsim play`, or numbered messages."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import math

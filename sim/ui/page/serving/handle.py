@@ -1,7 +1,5 @@
 """What every result of `sim.play` offers: the members of `subprocess.Popen` that control the page."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from subprocess import TimeoutExpired
 from typing import Self

@@ -1,7 +1,5 @@
 """Open the page at one moment of a run, such as the violation that `dsim break` has found."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from dataclasses import replace
 from math import nextafter

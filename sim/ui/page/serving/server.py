@@ -4,8 +4,6 @@ Another site's page could send requests here, or point its own name at this mach
 contains a random token, and `Host` and `Origin` must be this server's own.
 """
 
-from __future__ import annotations
-
 import asyncio
 import mimetypes
 import secrets

@@ -4,8 +4,6 @@ Runs are cached in memory, so returning to an earlier state is instant. The prev
 simulated with the same random numbers, for comparison. If the runs see too few faults, the long run follows them.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import sys

@@ -1,8 +1,6 @@
 """The page's cache for one version of the scenario file: the runs of each requested combination of settings, the
 controls, and the warm-up time."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Callable, Mapping

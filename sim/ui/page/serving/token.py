@@ -1,7 +1,5 @@
 """The access token in the web page's URL: 128 random bits."""
 
-from __future__ import annotations
-
 import os
 import re
 import secrets

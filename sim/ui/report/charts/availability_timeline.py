@@ -1,7 +1,5 @@
 """The availability timeline plot: what was up when, below the share of good requests, with faults shaded."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """Draw the rows of a breakdown as bars, with a panel for each subject."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Plot error budgets: the downtime by cause, and the downtime in each period of the objective."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

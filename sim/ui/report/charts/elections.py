@@ -1,7 +1,5 @@
 """The elections plot: one row per member, leadership terms as bars, and the times when the cluster could not commit."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from matplotlib.axes import Axes

@@ -1,7 +1,5 @@
 """The forest plot: each variant's difference from the baseline, with its confidence interval and verdict."""
 
-from __future__ import annotations
-
 import math
 import textwrap
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The queue lag plot: the number of waiting messages and the age of the oldest, over time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 import numpy as np

@@ -4,8 +4,6 @@ Failed requests count as infinitely slow, so a curve ends in a plateau at the fa
 so every quantile gets equal room: p50 is at 50 %, p99 at 1 %.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The overview plot of a comparison: each variant's latency, and the share of requests that succeed in time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Plot the measures of a selection over time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import cast

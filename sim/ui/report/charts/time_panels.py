@@ -1,7 +1,5 @@
 """Panels that share a time axis, with the faults marked."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from textwrap import fill
 

@@ -1,7 +1,5 @@
 """The time-series plot: request outcomes and latency over simulated time, with faults shaded."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Plot the measures that exist only for whole runs, such as cost, with a bar for each variant and subject."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 

@@ -1,8 +1,6 @@
 """The service discovery plot: one row per instance, with its true state above and the share of clients that list it
 below."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 

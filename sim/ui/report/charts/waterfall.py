@@ -1,7 +1,5 @@
 """Draw one request and its jobs, with a panel for each variant on one time axis."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """The table, plot and JSON for the result of `dsim break`."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 from textwrap import wrap
 from typing import TYPE_CHECKING, Any

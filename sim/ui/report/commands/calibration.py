@@ -1,8 +1,6 @@
 """The output of `dsim fit` for a calibration with a load test: the capacity, the changed values, and the measured and
 simulated figures side by side."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import asdict
 from typing import Any

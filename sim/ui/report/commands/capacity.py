@@ -1,7 +1,5 @@
 """The output of `dsim capacity`: sentences, and the load curve as a table and a plot."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import replace

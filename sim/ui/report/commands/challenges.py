@@ -1,7 +1,5 @@
 """Tables for `dsim challenge`, and the HTML of its results in a notebook."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """The Markdown comments of `dsim compare`, `check` and `lint` for pull requests. The first line is the answer."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 

@@ -1,7 +1,5 @@
 """The output of `dsim compare`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from rich.console import Console

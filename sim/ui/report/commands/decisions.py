@@ -1,7 +1,5 @@
 """Tables, plots and JSON for the results of `dsim advise` and `dsim rank`."""
 
-from __future__ import annotations
-
 import math
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The machine-readable documents of `dsim run --json` and `dsim compare --json`."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import asdict
 from typing import TYPE_CHECKING, Any

@@ -1,7 +1,5 @@
 """The output of `dsim fit`: the system, recorded against simulated figures, the assumptions, and next steps."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator
 from dataclasses import asdict

@@ -1,7 +1,5 @@
 """The output of `dsim lint`: the findings with their simulated evidence, and the trials that were skipped."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict
 from html import escape

@@ -1,7 +1,5 @@
 """The output of `dsim run`: the summary of each variant, and with `--full` the details."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """The output of a sweep: how the metrics change over the range, where the objective is met, and every point."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The heat map of a sweep over two keys, with one panel per variant and traffic class."""
 
-from __future__ import annotations
-
 import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.colors import LogNorm, Normalize

@@ -1,7 +1,5 @@
 """The sweep plot: a metric along a range, with a line and a confidence band for each variant and other setting."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from textwrap import fill

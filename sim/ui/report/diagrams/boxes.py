@@ -1,7 +1,5 @@
 """The content of the architecture diagram: boxes for traffic classes and services, and the calls between them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """The services and calls of a variant's runs, with the root cause highlighted."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise

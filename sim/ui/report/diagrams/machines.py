@@ -1,7 +1,5 @@
 """Draw the picture of machines and links with Matplotlib. The page draws the same parts in `machines/parts.tsx`."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The picture of a variant's system, as on the page: its machines and links, or its services and calls."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Sequence
 from typing import Literal

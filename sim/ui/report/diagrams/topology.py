@@ -3,8 +3,6 @@
 Rates, utilizations and the bottleneck come from `sim.scenario.analysis.explain`; nothing is simulated.
 """
 
-from __future__ import annotations
-
 import math
 import textwrap
 from collections.abc import Mapping, Sequence

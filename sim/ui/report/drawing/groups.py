@@ -1,7 +1,5 @@
 """Group the runs that a plot draws together."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

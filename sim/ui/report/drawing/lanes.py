@@ -1,8 +1,6 @@
 """Helpers for timeline plots that have one row (a swim lane) per instance, and show one replication over simulated
 time."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 from matplotlib.axes import Axes

@@ -5,8 +5,6 @@ layering, lanes for edges that span a layer, an order within each layer with few
 the neighbours'.
 """
 
-from __future__ import annotations
-
 from collections.abc import Hashable, Mapping
 from dataclasses import dataclass
 from itertools import pairwise

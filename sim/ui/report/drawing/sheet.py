@@ -1,7 +1,5 @@
 """A drawing surface measured in inches, for boxes, bands and texts."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from matplotlib.patches import FancyBboxPatch, Rectangle

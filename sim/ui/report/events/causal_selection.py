@@ -5,8 +5,6 @@ change with the messages that led to it, then the change before, until the diagr
 and drop out, and a busy counter cannot displace a field that has changed only once. Events are given by their position.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterable, Iterator

@@ -1,7 +1,5 @@
 """Choose the events that explain a violation in code that uses stores: the history of the offending keys."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left
 from collections import Counter, defaultdict

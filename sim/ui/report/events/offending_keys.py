@@ -5,8 +5,6 @@ operations have read, and adds the other keys of the operations and tasks that u
 behind a cache entry. It leaves out the keys of other operations, and keys on which nothing happens.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Mapping

@@ -4,8 +4,6 @@ It is a space-time diagram whose lanes are coloured by role. Roles are inferred 
 from the control plane's journal.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from typing import TYPE_CHECKING, Any
 

@@ -1,7 +1,5 @@
 """The space-time diagram of an event log: a lane for each client and instance, with time running down."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """A bar panel of the answer picture: one indicator, with one bar and its 95 % interval per row."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from textwrap import fill

@@ -1,7 +1,5 @@
 """The charts of the answer picture: a trade-off plot, the latency distribution, and latency against load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from itertools import pairwise

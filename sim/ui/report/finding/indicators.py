@@ -1,7 +1,5 @@
 """Indicators: the measures that the answer picture can show, each with its value in every variant and its verdicts."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Arrange the answer picture: the title, an optional chart, and timelines and bars with one row per variant."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Choose what the answer picture shows, from what the scenario is judged by and from what differs between variants."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

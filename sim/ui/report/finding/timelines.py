@@ -1,7 +1,5 @@
 """Time series for the answer picture: one row per variant on a common scale, with the faults marked."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Layout of the network plot, in inches: switches above hosts, rings as circles, and zones by region."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """The content of the network plot: locations with their nodes and clients, and the links between them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 

@@ -1,7 +1,5 @@
 """Divide a large network into groups of vertices that are few enough to draw."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 

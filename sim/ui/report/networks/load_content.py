@@ -1,7 +1,5 @@
 """The content of the plot of link loads: vertices or groups of them, their positions, and the loads between them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass

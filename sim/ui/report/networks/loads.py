@@ -1,7 +1,5 @@
 """The plot of link loads, as a network weathermap: each direction of a link is an arrow to the link's middle."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_right
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Place the vertices of a network by their coordinates, in inches, and draw the map behind them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, NamedTuple

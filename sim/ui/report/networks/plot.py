@@ -3,8 +3,6 @@
 Nothing is simulated: link utilization at the declared load comes from `sim.scenario.analysis.explain`.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from textwrap import wrap

@@ -1,7 +1,5 @@
 """The balancing policies, and each server's share of the calls."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 

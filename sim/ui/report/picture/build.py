@@ -1,7 +1,5 @@
 """The whole picture of a model."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 

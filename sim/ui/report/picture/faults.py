@@ -1,7 +1,5 @@
 """The parts that each fault affects."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 

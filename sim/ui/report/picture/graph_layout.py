@@ -1,7 +1,5 @@
 """The vertices of a topology, with straight links. It has the positions and the groups of the plot of link loads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np

@@ -1,7 +1,5 @@
 """The links between the drawn places."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterable, Sequence
 from itertools import permutations

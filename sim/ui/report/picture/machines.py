@@ -1,7 +1,5 @@
 """The machines of one site with their instances, in groups if there are many."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 

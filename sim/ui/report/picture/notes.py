@@ -1,7 +1,5 @@
 """What went wrong where in one run: faults, saturated resources, and callers that list dead servers."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Literal, NamedTuple

@@ -3,8 +3,6 @@
 Coordinates are in pixels from the top left corner; 100 pixels are one inch.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, NamedTuple

@@ -1,7 +1,5 @@
 """The loads of the parts, as means or for each time window. All utilizations are those of `select`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 

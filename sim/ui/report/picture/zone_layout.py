@@ -3,8 +3,6 @@
 No two labels overlap: links that span the same columns get different lanes, and a label lies between two columns.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Describe what a variant changes, in the keys of the scenario: `network.across_zones.buffer: 250kB → 1.5MB`."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """Assemble the slide: the question, the verdicts, and the picture of `results.plot()`."""
 
-from __future__ import annotations
-
 from base64 import b64encode
 from collections.abc import Sequence
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The line of each variant on a slide, and the choice of the variants that fit on it."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from html import escape

@@ -1,7 +1,5 @@
 """Tables of availability, for the summary and for notebooks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

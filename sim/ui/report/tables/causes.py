@@ -1,7 +1,5 @@
 """Show the chain of events, the reruns and the fixes, in a terminal and in HTML."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from html import escape
 

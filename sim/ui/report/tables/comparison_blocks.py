@@ -1,7 +1,5 @@
 """The blocks that a `Comparison` shows by itself, when it is printed or displayed in a notebook."""
 
-from __future__ import annotations
-
 from sim.answer.findings.unknowns import comparison_lines
 from sim.answer.overview.blocks import Block, Line, Paragraph, labelled
 from sim.answer.overview.headline import baseline_heading, ranked_verdicts, verdict_lines

@@ -1,7 +1,5 @@
 """Tables of service discovery and coordination: deaths, stale views, write outages, elections and locks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What `--full` adds below its tables: queues, jobs, availability, caches, service discovery, and other notes."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from statistics import fmean

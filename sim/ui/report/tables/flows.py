@@ -1,7 +1,5 @@
 """The tables of background work, for one variant and for a comparison."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Reports latency as a function of load, for scenarios whose variants differ only in their load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """The table of message queues."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 

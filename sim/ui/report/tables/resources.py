@@ -1,7 +1,5 @@
 """The table of resources that `--full` prints."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from sim.answer.tables.figure_text import time_text, utilization_text

@@ -1,7 +1,5 @@
 """The verdicts of a comparison, and the table of the cells that differ."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from sim.answer.overview.headline import ranked_verdicts

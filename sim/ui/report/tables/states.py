@@ -1,7 +1,5 @@
 """Failure states as a table, for a terminal and for notebooks."""
 
-from __future__ import annotations
-
 from sim.core.grid import TextTable, html_paragraph, to_html
 from sim.core.numbers import LEAST_SHARE, MISSING, format_estimate, format_quantity
 from sim.core.statistics import Estimate

@@ -1,7 +1,5 @@
 """The verdicts on the points of a sweep, by their scorecards, and the harm that its table does not show."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 

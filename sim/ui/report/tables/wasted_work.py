@@ -1,7 +1,5 @@
 """Wasted work: requests that a service finished although their callers had given up or could not be reached."""
 
-from __future__ import annotations
-
 from sim.core.numbers import format_estimate
 from sim.core.statistics import Shares
 from sim.engine.observed.run import Run

@@ -1,7 +1,5 @@
 """Render the blocks of the default output for a terminal, a notebook or Markdown."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import replace
 from html import escape

@@ -1,7 +1,5 @@
 """Columns that the tables of run, compare and sweep share: failed and late requests, and readable latencies."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace

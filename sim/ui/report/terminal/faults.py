@@ -1,7 +1,5 @@
 """Sentences that say when each fault occurred, and in which variants."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass

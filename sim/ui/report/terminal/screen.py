@@ -1,7 +1,5 @@
 """Terminal output shared by the commands: paragraphs, labelled lines and compact tables."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Lay out a table as plain lines of a given width. Text gives way, so that the table is never split in two."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator, Sequence
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """Print tables whose labels may be too long for the terminal."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable
 from dataclasses import replace

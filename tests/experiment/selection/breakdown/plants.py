@@ -1,7 +1,5 @@
 """Generate a call tree with one planted change, and say in which row of the breakdown that change must appear."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from copy import deepcopy

@@ -1,7 +1,5 @@
 """`Selection.breakdown` and `Selection.waterfall` add up to what `select` measures, for any subject and period."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The waits of a breakdown agree with queueing theory, and with the counters of the resource that is waited for."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

@@ -1,7 +1,5 @@
 """Each limit of the network has its own row, in every transport: lifting that limit removes the row and its time."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 
 import pytest

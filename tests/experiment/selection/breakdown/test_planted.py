@@ -1,7 +1,5 @@
 """In generated systems with one planted change, the largest difference of the breakdown is at that change."""
 
-from __future__ import annotations
-
 import pytest
 import yaml
 

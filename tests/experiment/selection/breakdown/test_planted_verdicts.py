@@ -1,7 +1,5 @@
 """The table below a verdict puts a planted change first, and shows no difference where that change has no effect."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 import numpy as np

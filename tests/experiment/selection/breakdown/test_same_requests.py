@@ -1,7 +1,5 @@
 """Below a verdict, both variants have the same requests, and a row says how many calls it sums."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from functools import cache

@@ -1,7 +1,5 @@
 """Following requests changes no bit of a run, whichever store, registry, fault or policy the system has."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import Simulation

@@ -3,8 +3,6 @@
 python -m tests.experiment.verdicts.scorecard.relations 200        # prints each violation, and the rates
 """
 
-from __future__ import annotations
-
 import copy
 import itertools
 import sys

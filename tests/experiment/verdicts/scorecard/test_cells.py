@@ -1,7 +1,5 @@
 """The cells of a scorecard and its verdict, on figures that are known."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from statistics import fmean

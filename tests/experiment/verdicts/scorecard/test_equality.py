@@ -1,7 +1,5 @@
 """`equal` needs evidence that the difference is small. Too little data gives `undecided`, with a bound."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

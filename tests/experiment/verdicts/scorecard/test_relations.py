@@ -1,7 +1,5 @@
 """The relations of `relations.py`, on its first systems."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 from itertools import islice

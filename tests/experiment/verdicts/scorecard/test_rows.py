@@ -1,7 +1,5 @@
 """Which rows a scorecard has, and what the front ends say about them, on small simulated systems."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 

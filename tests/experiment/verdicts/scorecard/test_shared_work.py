@@ -1,7 +1,5 @@
 """Work that only one variant has is added or removed. It is not a change in the latency of the shared work."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

@@ -1,7 +1,5 @@
 """All views of a comparison give the same state and the same interval for the same cell."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from functools import cache

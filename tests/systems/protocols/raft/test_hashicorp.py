@@ -1,7 +1,5 @@
 """When a hashicorp/raft member starts an election, and which vote requests it rejects."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.systems.protocols.raft import HardState, HashicorpRaft, Message, RaftConfig

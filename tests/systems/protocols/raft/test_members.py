@@ -1,7 +1,5 @@
 """Quorum computations match a brute-force reference, and batched ticks match single ticks."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import numpy as np

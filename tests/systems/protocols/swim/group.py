@@ -1,7 +1,5 @@
 """A minimal SWIM group on a network with constant latency, for tests."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator
 from heapq import heappop, heappush

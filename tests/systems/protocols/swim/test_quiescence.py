@@ -1,7 +1,5 @@
 """Fast-forwarding a quiescent SWIM member gives the same state as running each of its ticks."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

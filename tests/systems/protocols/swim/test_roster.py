@@ -1,7 +1,5 @@
 """The SWIM member list: probe order, and the queue of updates to gossip."""
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import permutations
 

@@ -1,7 +1,5 @@
 """Every variant of every bundled scenario and challenge opens in the page."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """After the move of a slider, the first run starts before any work that only the answer or the drawing needs."""
 
-from __future__ import annotations
-
 import asyncio
 from pathlib import Path
 

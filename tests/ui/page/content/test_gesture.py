@@ -1,7 +1,5 @@
 """Descriptions of changes, using the labels of the knobs."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.ui.page.content.difference import describe_state_change

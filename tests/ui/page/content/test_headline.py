@@ -1,7 +1,5 @@
 """The page's headline and its description of the effect of a change."""
 
-from __future__ import annotations
-
 import re
 from textwrap import dedent
 from typing import Any

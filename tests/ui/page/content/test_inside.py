@@ -1,7 +1,5 @@
 """The windows of the event log that the page draws."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The page estimates the long run after its first answer, and a report has it from the start."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The data that the page draws, computed from runs."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from functools import cache

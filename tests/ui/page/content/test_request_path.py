@@ -1,7 +1,5 @@
 """Request traces and animated messages on the page match the run."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A report lists a simplification only for its own keys, and not for others of the same name."""
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Iterator

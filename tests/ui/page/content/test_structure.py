@@ -1,7 +1,5 @@
 """The structure of a system as data: what it refers to exists, in every scenario of the gallery."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

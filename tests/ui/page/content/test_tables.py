@@ -1,7 +1,5 @@
 """The page and the report show the tables of `dsim compare`, and make reruns only on request."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 from html import unescape

@@ -1,7 +1,5 @@
 """The values that the page shows for each cell in each time window."""
 
-from __future__ import annotations
-
 import pytest
 
 from sim.engine import simulate

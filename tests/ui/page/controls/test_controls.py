@@ -1,7 +1,5 @@
 """The adjustable settings (knobs) that the page offers."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Faults injected on the page, and the conversion of page states to scenarios."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Keys that matter are found by a few short runs."""
 
-from __future__ import annotations
-
 import asyncio
 
 from sim.engine import simulate

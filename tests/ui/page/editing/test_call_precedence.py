@@ -1,7 +1,5 @@
 """Controls, fixes and lint read a call's policy from the block that decides in the simulated model."""
 
-from __future__ import annotations
-
 from itertools import combinations
 
 import pytest

@@ -1,7 +1,5 @@
 """The canvas's gestures become minimal edits of the scenario's text."""
 
-from __future__ import annotations
-
 import codecs
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The page's editor and first controls, and what its boxes count."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

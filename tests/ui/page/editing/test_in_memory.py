@@ -1,7 +1,5 @@
 """The page of a scenario in memory: its workers run this process's classes, and only the user's own edits may."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from itertools import count

@@ -1,7 +1,5 @@
 """A state of the page as a variant of the file: every other character of the file stays."""
 
-from __future__ import annotations
-
 import difflib
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Shared links as untrusted input, stable addresses, added sliders, saving faults, and adding runs."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

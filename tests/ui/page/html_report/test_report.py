@@ -1,7 +1,5 @@
 """A report holds what a fresh run would say, in one file that needs nothing else."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import json

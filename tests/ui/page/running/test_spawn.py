@@ -1,7 +1,5 @@
 """Processes that start before the page's server."""
 
-from __future__ import annotations
-
 import subprocess
 
 import pytest

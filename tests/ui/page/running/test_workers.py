@@ -1,7 +1,5 @@
 """The worker processes that simulate for the page: their results, cancellation and shutdown."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import pickle

@@ -1,7 +1,5 @@
 """`dsim play` as a separate process: its workers exit with it, however it is stopped."""
 
-from __future__ import annotations
-
 import json
 import re
 import signal

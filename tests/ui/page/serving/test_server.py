@@ -1,7 +1,5 @@
 """The server of `dsim play`: access control, responses and error handling."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The forest plot holds the differences, their intervals and their verdicts."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The plot of queue backlog over time."""
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

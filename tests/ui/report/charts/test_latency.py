@@ -1,7 +1,5 @@
 """The latency plot shows the measured distribution."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 from typing import Any

@@ -1,7 +1,5 @@
 """The overview plot of a comparison shows the measured values, and its title states the result."""
 
-from __future__ import annotations
-
 import math
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """A sweep takes listed points, reports any measure, and shows what its numbers leave out."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -1,7 +1,5 @@
 """The plot of views shows faults, and treats an instance that a client cannot reach as down."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

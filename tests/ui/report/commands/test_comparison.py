@@ -1,7 +1,5 @@
 """What `dsim compare` prints of known comparisons, and what notebooks show."""
 
-from __future__ import annotations
-
 import io
 import math
 import re

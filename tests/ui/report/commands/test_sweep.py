@@ -1,7 +1,5 @@
 """The text summary and the plots of a sweep."""
 
-from __future__ import annotations
-
 import math
 
 import pytest

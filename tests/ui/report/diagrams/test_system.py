@@ -1,7 +1,5 @@
 """The call graph diagram and its marking of the culprit."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

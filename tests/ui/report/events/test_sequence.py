@@ -1,7 +1,5 @@
 """Message sequence charts of a handwritten election."""
 
-from __future__ import annotations
-
 import pandas as pd
 import pytest
 from matplotlib.colors import to_hex

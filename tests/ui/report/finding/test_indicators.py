@@ -1,7 +1,5 @@
 """Indicators of the answer picture."""
 
-from __future__ import annotations
-
 import pytest
 
 import sim

@@ -1,7 +1,5 @@
 """The network diagram: its labels and layout."""
 
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The plot of link loads: its arrows, maps and groups."""
 
-from __future__ import annotations
-
 import itertools
 import math
 

@@ -1,7 +1,5 @@
 """The picture of machines and links: its parts, its figures, its notes, and how Matplotlib draws it."""
 
-from __future__ import annotations
-
 from collections import Counter
 from functools import cache
 from itertools import combinations

@@ -1,7 +1,5 @@
 """Notes for the reader appear under the tables and in the JSON documents."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

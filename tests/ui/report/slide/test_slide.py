@@ -1,7 +1,5 @@
 """The slide that opens a report, and that a notebook shows for results and comparisons."""
 
-from __future__ import annotations
-
 import re
 from base64 import b64encode
 from html import unescape

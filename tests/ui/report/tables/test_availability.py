@@ -1,7 +1,5 @@
 """Availability in the summary and in plots."""
 
-from __future__ import annotations
-
 import io
 import math
 import re

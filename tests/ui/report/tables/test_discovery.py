@@ -1,7 +1,5 @@
 """Service discovery in summaries, JSON documents and plots, from handwritten logs."""
 
-from __future__ import annotations
-
 import io
 import json
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Wasted work is reported, and links can be bottlenecks just as nodes can."""
 
-from __future__ import annotations
-
 import re
 
 import pytest

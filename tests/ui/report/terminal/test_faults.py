@@ -1,7 +1,5 @@
 """Descriptions of faults: one sentence per episode, or one for all episodes if there are many."""
 
-from __future__ import annotations
-
 import re
 
 from sim.experiment import run_scenario

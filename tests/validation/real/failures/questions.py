@@ -3,8 +3,6 @@
 `python -m tests.validation.real.failures.questions [NAME…]` simulates them, and prints each figure beside the real one.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

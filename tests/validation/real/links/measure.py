@@ -5,8 +5,6 @@ machine's own network. A limited link has a `tbf` queue at both ends. Latencies 
 `delay.c`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ctypes
 import fcntl

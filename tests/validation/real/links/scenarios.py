@@ -5,8 +5,6 @@ reply of one byte. A round starts when the previous one has ended. A measure is 
 one past the last].
 """
 
-from __future__ import annotations
-
 from statistics import mean, median
 
 import sim

@@ -5,8 +5,6 @@
 It prints the send times of the requests that failed, as JSON, on the clock `time.monotonic`.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import struct

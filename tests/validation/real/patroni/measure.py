@@ -6,8 +6,6 @@ It needs root, and `patroni`, `postgres`, `psql`, `etcd`, `haproxy`, `ip` and `n
 `nobody`. It takes about 12 minutes.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

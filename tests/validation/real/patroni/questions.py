@@ -1,7 +1,5 @@
 """The questions about a Patroni cluster: what is lost, in which design, and how dsim is asked the same."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from statistics import fmean
 

@@ -1,7 +1,5 @@
 """A Patroni cluster in network namespaces: one for each server, each member of etcd, and the clients with HAProxy."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

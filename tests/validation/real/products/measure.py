@@ -7,8 +7,6 @@ open-loop Poisson for 40 s, of which the first 2 s are left out. Without a pool,
 which its client closes when it gives up. A job has failed if it has not finished 25 s after the end of the load.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import os

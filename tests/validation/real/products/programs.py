@@ -3,8 +3,6 @@
 A program loads, prints a line, and starts when it reads one. So a restart takes the time that the question says.
 """
 
-from __future__ import annotations
-
 import asyncio
 import http.client
 import itertools

@@ -3,8 +3,6 @@
 python -m tests.validation.real.products.scoring [--new] prints each simulated figure beside the measured one.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 from pathlib import Path

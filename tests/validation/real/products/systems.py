@@ -1,7 +1,5 @@
 """Starts the real system of each question in new-questions.yaml, on loopback."""
 
-from __future__ import annotations
-
 import asyncio
 import itertools
 import json

@@ -1,7 +1,5 @@
 """Turn one simulated run into the figures that were read from the real programs' logs."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 

@@ -7,8 +7,6 @@ that dsim 0.7.0 made before the measurement. Only that first forecast is a score
 has the rules.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 from collections.abc import Iterable, Iterator, Mapping, Sequence

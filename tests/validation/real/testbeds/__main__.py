@@ -11,8 +11,6 @@ Each phase of load appends a row to measured.csv.
 The machine needs Linux, two idle cores, Node.js, Redis and PostgreSQL.
 """
 
-from __future__ import annotations
-
 import argparse
 import asyncio
 import csv

@@ -1,7 +1,5 @@
 """Generate open and closed load. Each request opens its own connection, as independent users do."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Scrape the servers as Prometheus would, and write the samples as the result of a range query."""
 
-from __future__ import annotations
-
 import asyncio
 import gzip
 import json

@@ -1,7 +1,5 @@
 """Start servers on given cores, read their CPU time from /proc, and stop them. This needs Linux."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -3,8 +3,6 @@
 The bottleneck runs on core 1, and everything else on core 0.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Receive OTLP over HTTP, and write it as the OpenTelemetry Collector's file exporter does."""
 
-from __future__ import annotations
-
 import base64
 import json
 import threading

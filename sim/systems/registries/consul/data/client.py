@@ -1,7 +1,5 @@
 """The client of Consul. Requests are ordinary calls; blocking queries go through the node's agent, if it has one."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -3,8 +3,6 @@
 Each function returns the reason for a refusal, or None.
 """
 
-from __future__ import annotations
-
 from sim.engine.processes.messages import stored_bytes
 
 MAX_VALUE_BYTES = 2**19

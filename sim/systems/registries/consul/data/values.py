@@ -3,8 +3,6 @@
 Departure: tombstones are dropped by their number, not by their age.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from math import inf
 from typing import NamedTuple

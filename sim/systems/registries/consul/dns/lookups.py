@@ -11,8 +11,6 @@ name up as soon as the answer expires. Real requests wait for a slow lookup; her
 and then fail until the lookup succeeds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any

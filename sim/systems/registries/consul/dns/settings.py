@@ -1,7 +1,5 @@
 """The scenario keys of Consul's DNS interface. The defaults are those of `dns_config` in `agent/config/default.go`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from sim.core.parameters import Settings, setting

@@ -1,7 +1,5 @@
 """etcd for plain calls, `KeyValue` and invariants."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.engine.processes.host import Life

@@ -1,7 +1,5 @@
 """The client of etcd. Requests are ordinary calls; watches use the streams of the model's clientv3."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Sequence
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The requests that etcd refuses with its default settings, as measured on etcd 3.4.23."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.engine.processes.messages import stored_bytes

@@ -1,7 +1,5 @@
 """Locks and elections as in `sim.systems.registries.etcd.locks`: the owner of the oldest key under a prefix wins."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Sequence
 from contextlib import aclosing, suppress

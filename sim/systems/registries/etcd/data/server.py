@@ -1,7 +1,5 @@
 """The keys of the members of etcd, for commands, initial data and checks."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from math import inf
 

@@ -1,7 +1,5 @@
 """Reads and transactions on an etcd member's keys, with the results and errors of etcd 3.4."""
 
-from __future__ import annotations
-
 import operator
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple

@@ -6,8 +6,6 @@ with blocking read repair, updates the outdated ones before it responds (`servic
 commit 1b16fee551).
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import uniform

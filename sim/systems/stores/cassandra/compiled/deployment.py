@@ -1,7 +1,5 @@
 """Set up a store's tables and processes, enlarge the tables on demand, and log the results of its requests."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any

@@ -4,8 +4,6 @@ To the kernel a store is a replica group with these rules. Its first member stan
 of the store's tables as its key. The other members are the servers.
 """
 
-from __future__ import annotations
-
 from sim.core.compiled.jit import CompilationUnit, i8, kernel, u8, void
 from sim.kernel.resources.pauses import is_paused
 from sim.kernel.state import codes

@@ -7,8 +7,6 @@ Departures: only the newest hint of a key is kept, and delivery is tried every 1
 instead of a byte rate.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import word

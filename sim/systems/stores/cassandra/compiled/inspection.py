@@ -1,7 +1,5 @@
 """A store's messages and versions in the detailed event log."""
 
-from __future__ import annotations
-
 from bisect import bisect_right, insort
 from collections import defaultdict
 from collections.abc import Mapping, Sequence

@@ -3,8 +3,6 @@
 The work is an unmeasured task of the kernel without a caller, so it competes for the server's CPU.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

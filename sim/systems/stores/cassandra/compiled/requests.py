@@ -4,8 +4,6 @@ Messages have the latencies, losses and faults of packets, and share links as pa
 the coordinator waits. The coordinator's own replica is reached without the network.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import derive

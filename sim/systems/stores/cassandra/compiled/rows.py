@@ -3,8 +3,6 @@
 A version is a write's timestamp; the highest wins. A row is forgotten once its replicas agree and nothing refers to it.
 """
 
-from __future__ import annotations
-
 import numpy as np
 
 from sim.core.compiled.draws import uniform, word

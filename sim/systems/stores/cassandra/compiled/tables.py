@@ -1,7 +1,5 @@
 """The tables of one store. Row numbers refer to the table named; -1 is none."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.compiled.addresses import make_array_accessor, make_record_accessor

@@ -1,7 +1,5 @@
 """Cassandra for plain calls, `KeyValue` and invariants."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from sim.engine.processes.host import Life

@@ -1,7 +1,5 @@
 """The client of Cassandra."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from sim.core.errors import DsimError

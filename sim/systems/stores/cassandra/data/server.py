@@ -1,7 +1,5 @@
 """The values of Cassandra. The model decides which timestamp a read returns; this maps timestamps to values."""
 
-from __future__ import annotations
-
 from bisect import bisect_right
 from collections.abc import Hashable
 from dataclasses import dataclass, field

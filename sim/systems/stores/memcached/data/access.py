@@ -1,7 +1,5 @@
 """memcached for plain calls, `KeyValue` and invariants."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The client of memcached."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """How memcached reads keys, sizes and expiry times, as measured on memcached 1.6.18."""
 
-from __future__ import annotations
-
 import re
 from math import floor, inf
 

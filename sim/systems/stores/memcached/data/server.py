@@ -1,7 +1,5 @@
 """The values of memcached. The kernel's table says which keys exist, so eviction, expiry and crashes apply."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """PostgreSQL for plain calls, `KeyValue` and invariants."""
 
-from __future__ import annotations
-
 from sim.engine.processes.host import Life
 from sim.systems.data.direct import COLUMN, TABLE, TableAccess
 from sim.systems.stores.postgres.data.client import Postgres

@@ -1,7 +1,5 @@
 """The client of PostgreSQL. A table maps keys to rows, which are dicts; there is no SQL."""
 
-from __future__ import annotations
-
 import asyncio
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Mapping, Sequence

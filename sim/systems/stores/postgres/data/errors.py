@@ -1,7 +1,5 @@
 """The errors of PostgreSQL's statements, with the names that psycopg gives them."""
 
-from __future__ import annotations
-
 from sim.engine.processes.messages import CallError
 
 

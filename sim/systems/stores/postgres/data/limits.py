@@ -1,7 +1,5 @@
 """The keys and rows that PostgreSQL refuses whatever the types of their columns, as measured on PostgreSQL 15."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterable
 

@@ -1,7 +1,5 @@
 """The versions of the rows on one timeline of a database: the commits of one primary, and all that it inherited."""
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from copy import deepcopy

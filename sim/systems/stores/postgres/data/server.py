@@ -4,8 +4,6 @@ A commit gets its position when the model appends it to the write-ahead log, and
 contains. So a failover needs no undo: the new primary's timeline starts from the rows at the end of its log.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ for which it waits. `tests/validation/real/test_postgres_rows.py` compares them 
 `serializable` tracks reads by key, and by table for scans. PostgreSQL tracks index pages too, and aborts more.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Generator, Hashable, Mapping, Sequence
 from itertools import takewhile
 from math import inf

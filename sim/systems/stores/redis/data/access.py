@@ -1,7 +1,5 @@
 """Redis for plain calls, `KeyValue` and invariants."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Convert between redis-py's methods and the server: their arguments to an operation, and its reply to their result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 It skips redis-py's connections and parser, and is several times faster to simulate than `redis.asyncio.Redis`.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Generator, Iterable, Sequence
 from functools import cached_property, partial

@@ -3,8 +3,6 @@
 `tests/validation/real/test_redis_commands.py` compares each of these commands with a real server.
 """
 
-from __future__ import annotations
-
 import re
 from binascii import crc_hqx
 from collections.abc import Callable, Sequence

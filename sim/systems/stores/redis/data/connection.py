@@ -4,8 +4,6 @@ Each request is an ordinary call. What the server sends later travels as message
 retransmitted. The receiver gets replies and messages in the order in which the server has sent them.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Hashable, Sequence
 from dataclasses import dataclass

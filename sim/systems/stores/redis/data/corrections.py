@@ -3,8 +3,6 @@
 `tests/validation/real/test_redis_commands.py` compares the corrected commands with a real server.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from itertools import takewhile
 from math import inf

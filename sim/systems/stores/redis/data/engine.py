@@ -4,8 +4,6 @@ and resumes blocked clients.
 A blocked command does not occupy the server. Its request ends at once, and its reply follows as a message.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace

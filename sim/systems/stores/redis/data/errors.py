@@ -1,7 +1,5 @@
 """The errors of `self.redis()`. Each is a `sim.CallError`, and also redis-py's exception for the same situation."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import cache, wraps
 from inspect import isfunction

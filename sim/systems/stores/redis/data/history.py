@@ -4,8 +4,6 @@ Commands change collections in place, and a copy before each would be slow. So a
 checkpoint of its values and the commands since then. Only a failover that loses writes runs those again.
 """
 
-from __future__ import annotations
-
 import pickle
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,8 +1,6 @@
 """The keys of a running primary. The kernel's table says which exist, so its expiry, eviction and memory limit apply,
 and built-in steps compete for the same memory. Python keeps only the values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from math import inf
 

@@ -3,8 +3,6 @@
 A key's *name* is its text. Outside database 0 the name starts with the database, as in `[db 1] session`.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from math import inf

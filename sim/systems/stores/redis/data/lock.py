@@ -1,7 +1,5 @@
 """A lock in one Redis key, which behaves as `redis.asyncio.lock.Lock` of redis-py 8.2 does, but needs no Lua."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from dataclasses import dataclass

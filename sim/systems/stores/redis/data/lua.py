@@ -1,7 +1,5 @@
 """Amend fakeredis's Lua interpreter: seeded random numbers, Redis's JSON, limits, and refusal of missing names."""
 
-from __future__ import annotations
-
 import json
 from random import Random
 from typing import Any, NoReturn

@@ -1,7 +1,5 @@
 """How Redis on x86-64 adds and prints floating-point numbers."""
 
-from __future__ import annotations
-
 from fractions import Fraction
 
 SIGNIFICANT_BITS, DECIMALS = 64, 17

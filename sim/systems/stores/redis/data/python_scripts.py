@@ -1,7 +1,5 @@
 """Scripts that are Python functions. They run atomically at the server as Lua does, but need no Lua."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any, Literal

@@ -1,7 +1,5 @@
 """What redis-py needs to repeat exactly, and to be shared by processes. It is not imported here."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterator
 from copy import copy

@@ -1,7 +1,5 @@
 """The replies of a Redis server, as they travel to either client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from operator import methodcaller
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Build the call that carries some operations to a Redis store. Both clients use this."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from sim.engine.processes.commands import Command

@@ -1,7 +1,5 @@
 """The Redis serialization protocol, RESP2 and RESP3: read a client's commands, and write the server's replies."""
 
-from __future__ import annotations
-
 from sim.systems.stores.redis.data.replies import ErrorReply, PushReply, Reply, bytes_of
 
 

@@ -1,7 +1,5 @@
 """Send the requests of `self.redis()`. Only those that watch keys or may block get a connection of their own."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The data of a Redis store: it hands requests to the engine of their server, and shows the values to checks."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from math import inf
 

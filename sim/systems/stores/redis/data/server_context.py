@@ -1,7 +1,5 @@
 """Run fakeredis as a simulated program, so that `time` and `random` are those of its server."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterator
 from contextlib import contextmanager

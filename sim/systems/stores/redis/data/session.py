@@ -4,8 +4,6 @@ fakeredis implements the commands. This module replaces what there depends on th
 or on a single server with unlimited memory.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from math import inf

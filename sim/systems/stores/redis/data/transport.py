@@ -4,8 +4,6 @@ The store's name acts as the endpoint of a managed service: it leads to the curr
 command's keys. All that the client writes at once is one call, and a connection has one call in flight.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 from collections import deque

@@ -1,7 +1,5 @@
 """The value of a Redis key: its size, and its form in scenario files and checks. The types are those of fakeredis."""
 
-from __future__ import annotations
-
 from collections.abc import Reversible
 from dataclasses import dataclass
 from itertools import islice

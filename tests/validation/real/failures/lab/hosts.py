@@ -1,7 +1,5 @@
 """Hosts in network namespaces, around a router or a bridge that has no route outside. Needs root and nftables."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

@@ -4,8 +4,6 @@ It needs root. `consul`, `etcd`, `nginx`, `curl` and `lab-service` (built from s
 `GRPC_PYTHON` names a Python with grpcio. Each function sets up the system of the scenario with its number.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

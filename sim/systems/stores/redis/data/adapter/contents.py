@@ -1,7 +1,5 @@
 """Read fakeredis's collections without a copy, and without the expiry of members, which would read the clock."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Reversible
 
 from fakeredis.model import ExpiringMembersSet, Hash, XStream, ZSet

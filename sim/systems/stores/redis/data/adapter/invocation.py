@@ -3,8 +3,6 @@
 fakeredis's own dispatcher also serves other kinds of server and keyspace notifications, and takes twice as long.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import lru_cache
 from itertools import chain, cycle, islice

@@ -1,7 +1,5 @@
 """The arguments, keys and flags of commands, as fakeredis declares them."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from fakeredis._command_args_parsing import Int

@@ -1,7 +1,5 @@
 """The server and the connection on which fakeredis's commands run, without its threads, parser and dispatcher."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
