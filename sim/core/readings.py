@@ -267,7 +267,7 @@ def compound_durations(text: str) -> tuple[tuple[str, ...], ...]:
         _ORDER.index(candidates[0]) if (candidates := time_units(unit)) and candidates[0] in _ORDER else 0
         for _, unit in found
     ]
-    is_falling = ranks[1:] and all(later < earlier for earlier, later in pairwise(ranks))
+    is_falling = len(ranks) > 1 and all(later < earlier for earlier, later in pairwise(ranks))
     return (tuple(f"{number.replace(',', '.')}{unit}" for number, unit in found),) if is_whole and is_falling else ()
 
 

@@ -207,7 +207,7 @@ class Simulation:
             _capacities=collect.collect_capacities(observer),
         )
         if traced and not (sampler or is_brief):
-            peers = [one.name for own in self.model.services if own.all_instances[1:] for one in own.all_instances]
+            peers = [one.name for own in self.model.services if len(own.all_instances) > 1 for one in own.all_instances]
             edges = [edge.name for edge in self.tables.edges]
             run._instance_calls = instance_calls(traced, edges, peers, run.windows.start_s) if peers else None
         if self._paths:

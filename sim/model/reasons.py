@@ -115,7 +115,7 @@ class Reason(NamedTuple):
         return self.kind, self.subject, self.store
 
     def phrase(self, service: str, ending: str) -> str:
-        quote = f" ({'such as ' if self.texts[1:] else ''}“{self.texts[0]}”)" if self.texts else ""
+        quote = f" ({'such as ' if len(self.texts) > 1 else ''}“{self.texts[0]}”)" if self.texts else ""
         fields = {"subject": self.subject, "store": self.store, "quote": quote}
         return PHRASES[self.kind].format(service=service, ending=ending, **fields)
 

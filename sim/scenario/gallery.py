@@ -49,7 +49,7 @@ def locate_scenario_file(given: str | Path) -> Path:
 
 def bundled_or_given(path: Path) -> Path:
     """Return the installed copy of a missing path below `scenarios/`, so that documented examples run anywhere."""
-    if path.parts[:1] != ("scenarios",) or not path.parts[1:] or ".." in path.parts or path.exists() or is_confined():
+    if path.parts[:1] != ("scenarios",) or len(path.parts) <= 1 or ".." in path.parts or path.exists() or is_confined():
         return path
     bundled = gallery_scenarios()[FIRST].parent.joinpath(*path.parts[1:])
     return bundled if bundled.exists() else path

@@ -115,7 +115,7 @@ def _write_units_alone(folder: Path, names: list[str]) -> None:
 
 
 if __name__ == "__main__":
-    if sys.argv[1:]:
+    if len(sys.argv) > 1:
         write = {"together": _write_units, "alone": _write_units_alone}[sys.argv[1]]
         write(Path(sys.argv[2]), sys.argv[3:])
     else:

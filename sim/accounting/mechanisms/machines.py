@@ -351,6 +351,6 @@ def disks(account: Account) -> Iterator[Resource]:
         holder, _ = disk_holder(account, users)
         priority, apart = (
             max(CONTENDED * pressure(busy), INHERENT),
-            _isolation(account, holder, group) if users[1:] else [],
+            _isolation(account, holder, group) if len(users) > 1 else [],
         )
         yield MeasuredResource(users, [faster], priority, group, busy, holder=holder, remedies=apart)

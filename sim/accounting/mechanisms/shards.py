@@ -23,7 +23,7 @@ def uneven_shards(account: Account) -> Iterator[Resource]:
     for shard_map in shard_maps(account.model):
         name, first = shard_map.name, shard_map.stages[0]
         calls = {one: account.call_count(account._edges_to(one)) for one in shard_map.shards}
-        if shard_map.stages[1:]:  # a share of the whole run would mix several layouts
+        if len(shard_map.stages) > 1:  # a share of the whole run would mix several layouts
             pairs = list(zip(account.runs, account.harm_by_window, strict=True))
             calls = {
                 one: sum(arrivals_per_window(run, "service", [one])[harm > 0].sum() for run, harm in pairs)

@@ -57,7 +57,7 @@ def filling_sentence(runs: Sequence[Run]) -> str:
         f"{format_quantity(periods[n].ratio, 'share', 3)} between {_time(bounds_s[n])} and {_time(bounds_s[n + 1])}"
         for n in (0, last)
     )
-    also = f", nor {'have' if others[1:] else 'has'} {listed(truncate_names(others, 2))}" if others else ""
+    also = f", nor {'have' if len(others) > 1 else 'has'} {listed(truncate_names(others, 2))}" if others else ""
     return (
         f"when the measurement starts, {name} has not settled{also}: its hit ratio is {early}, and {late}. "
         f"{_advice(periods, bounds_s, logged[name][0].ttl_s)}, or state the hit ratio with hits in a cached step"

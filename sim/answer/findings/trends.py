@@ -155,7 +155,7 @@ def _worst_class(runs: Sequence[Run], since_s: float) -> _ClassAftermath | None:
     found = [_ClassAftermath(name, _aftermath(runs, name, since_s)) for name in names]
     shares = [one.aftermath.good_share for one in found]
     of_users = [one for one in found if not client_time(runs[0], one.name).total_s]
-    if not found[1:] or (of_users == found and max(shares) - min(shares) <= LASTING_GAP):
+    if len(found) <= 1 or (of_users == found and max(shares) - min(shares) <= LASTING_GAP):
         return None
     harmed = [one for one in of_users if one.aftermath.good_share < 1.0 - STUCK_GAP]
     return min(harmed or found, key=lambda one: one.aftermath.good_share)

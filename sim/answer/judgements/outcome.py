@@ -59,7 +59,9 @@ def _long_run_clause(long_run: LongRun, sources: Sequence[str]) -> str:
     estimates = {name: long_run.estimate_of("availability", name) for name in sources}
     shares = {name: 1.0 - one.value for name, one in estimates.items() if one and 1.0 - one.value > NOTABLE_SHARE}
     harmed = sorted(shares, key=lambda name: -shares[name])
-    texts = [format_quantity(shares[name], "share", 2) + (f" for {name}" if sources[1:] else "") for name in harmed]
+    texts = [
+        format_quantity(shares[name], "share", 2) + (f" for {name}" if len(sources) > 1 else "") for name in harmed
+    ]
     return f"the long-run unavailability is {listed(truncate_names(texts, MOST_CLAUSES))}" if texts else ""
 
 

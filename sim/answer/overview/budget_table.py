@@ -150,7 +150,7 @@ def _line_by_line(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _
     lines = []
     for row in rows:
         for variant in row.budgets:
-            labels = [row.label, variant] if variants[1:] else [row.label]
+            labels = [row.label, variant] if len(variants) > 1 else [row.label]
             availability, *figures = headers.figures(row, variant).values()
             causes = {name: own[variant] for name, own in _cause_lines(row, [variant]).items()}
             details = [line for name, one in causes.items() for line in one.in_two_lines(name)]
@@ -158,7 +158,7 @@ def _line_by_line(rows: Sequence[BudgetRow], variants: Sequence[str], headers: _
             details += [(text, WITHOUT_SERVICE) for own, text in _without_service(row).items() if own == variant]
             lines.append([*labels, availability, _state_text(row, variant), *figures, total])
             lines += [[*labels, "", "", "", "", *detail] for detail in details]
-    names = 2 if variants[1:] else 1
+    names = 2 if len(variants) > 1 else 1
     two_lines = (headers.missed.replace(" missed", "\nmissed"), headers.downtime.replace(" per ", "\nper "))
     titles = [
         *[""] * names,
@@ -189,8 +189,10 @@ def _difference_sentences(found: BudgetRows, baseline: str) -> Iterator[str]:
             ]
             if clauses:
                 owners.setdefault(listed(truncate_names(clauses, MOST_CAUSES)), []).append(variant)
-        subject = f"for {row.label}, " if subjects[1:] else ""
-        yield from (f"{subject}{listed(own)} {'have' if own[1:] else 'has'} {text}" for text, own in owners.items())
+        subject = f"for {row.label}, " if len(subjects) > 1 else ""
+        yield from (
+            f"{subject}{listed(own)} {'have' if len(own) > 1 else 'has'} {text}" for text, own in owners.items()
+        )
 
 
 def _reasons(found: BudgetRows) -> list[str]:

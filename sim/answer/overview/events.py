@@ -65,7 +65,7 @@ def violation_paragraphs(results: Results, variants: Sequence[str]) -> Iterator[
     """Yield the events of the first request that violates a rule for its effects, in the first variant that has one."""
     if timeline := first_timeline([run for variant in variants for run in results.of(variant)]):
         heading, *links = timeline.links
-        owner = f" of {timeline.run.variant}" if variants[1:] else ""
+        owner = f" of {timeline.run.variant}" if len(variants) > 1 else ""
         lines = [Line("" if link.time_s is None else f"{link.time_s:.3f} s", link.text) for link in links]
         lines += [Line(AT_THE_END, f"missing: {listed(timeline.missing)}")] if timeline.missing else []
         yield Paragraph(lines, f"{heading.text} (run {timeline.run.replication + 1}{owner})")

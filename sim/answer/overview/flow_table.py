@@ -56,9 +56,9 @@ def _line_by_line(rows: Sequence[Row], variants: Sequence[str]) -> TextTable:
         for variant in (name for name in variants if any(name in row.texts for row in own.values())):
             values = (own[label].texts.get(variant, "") if label in own else "" for label in labels)
             lines.append(
-                [flow, *([variant] if variants[1:] else []), *values, _remark(list(own.values()), variant, labels)]
+                [flow, *([variant] if len(variants) > 1 else []), *values, _remark(list(own.values()), variant, labels)]
             )
-    names = 2 if variants[1:] else 1
+    names = 2 if len(variants) > 1 else 1
     grid = TextTable("", [""] * names + [*labels, ""], without_repeated_labels(lines, names=1), names)
     return grid if any(line[-1] for line in lines) else grid.select_columns(range(len(grid.headers) - 1))
 

@@ -36,7 +36,7 @@ def with_owners(texts: Iterable[tuple[str, str]], variants: Sequence[str]) -> li
     for variant, text in texts:
         owners.setdefault(text, []).append(variant)
     owners.pop("", None)
-    return [f"{variant_names(own, variants)}: {text}" if variants[1:] else text for text, own in owners.items()]
+    return [f"{variant_names(own, variants)}: {text}" if len(variants) > 1 else text for text, own in owners.items()]
 
 
 def alert_lines(found: Sequence[Remarks]) -> list[Line]:

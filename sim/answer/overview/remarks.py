@@ -34,7 +34,7 @@ def remarks_before(found: Sequence[Remarks], comparison: Comparison | None) -> l
         offered = {answer.variant: answer.offered_per_s for answer in found}
         unknowns = variant_lines(outlooks, offered)
     cold = [answer for answer in found if answer.filling_caches]
-    filling = [f"{listed([one.variant for one in cold])}: " if found[1:] else ""] if cold else []
+    filling = [f"{listed([one.variant for one in cold])}: " if len(found) > 1 else ""] if cold else []
     return [
         *_lines(JUDGED, found, ("" if comparison else answer.judged for answer in found)),
         *_lines(

@@ -55,7 +55,7 @@ def _saturated_texts(
 ) -> Iterator[str]:
     longest_s = {name: max(one.saturated_s for one in own.values()) for name, own in by_name.items()}
     brief = [name for name in by_name if longest_s[name] < BRIEF * max(longest_s.values())]
-    brief = brief if brief[1:] else []
+    brief = brief if len(brief) > 1 else []
     for name in sorted((name for name in by_name if name not in brief), key=lambda name: -longest_s[name]):
         own = by_name[name]
         durations = _figures_text([one.saturated_s for one in own.values()], time_text)
@@ -67,7 +67,7 @@ def _saturated_texts(
     for name in brief:
         alike.setdefault(_owners(by_name[name], variants), []).append(name)
     for owners, names in alike.items():
-        bound = "a mean of at most " if names[1:] or len(by_name[names[0]]) > 1 else ""
+        bound = "a mean of at most " if len(names) > 1 or len(by_name[names[0]]) > 1 else ""
         yield f"{owners}{listed(names)} saturated for {bound}{time_text(max(longest_s[name] for name in names))}"
 
 
@@ -82,7 +82,7 @@ def _busiest_texts(by_name: Mapping[str, Mapping[str, BusiestResource]], variant
 
 
 def _owners(own: ByVariant, variants: Sequence[str]) -> str:
-    return f"{variant_names(list(own), variants)}: " if variants[1:] else ""
+    return f"{variant_names(list(own), variants)}: " if len(variants) > 1 else ""
 
 
 def _figures_text(values: Sequence[float], text: Callable[[float], str]) -> str:

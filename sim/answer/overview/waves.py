@@ -245,7 +245,7 @@ class Waves:
         for stale, callers in alike.items():
             text = _sentence(callers, ("still lists", "still list"), self.words.names(event.subject for event in stale))
             state = "down" if any(event.kind == "down" for event in stale) else "paused"
-            yield Wave(f"{text}, which {'are' if stale[1:] else 'is'} {state}", math.inf, math.inf)
+            yield Wave(f"{text}, which {'are' if len(stale) > 1 else 'is'} {state}", math.inf, math.inf)
 
     def _has_list(self, host: str, service: str) -> bool:
         """Return whether a host calls from a list. Stores find their leaders and consumers in their own ways."""
@@ -267,7 +267,7 @@ def _total_wave(text: str, timer: Timer) -> Wave:
 
 def _sentence(callers: Sequence[Hosts], verbs: tuple[str, str], instances: str) -> str:
     singular, plural = verbs
-    verb = plural if callers[1:] or callers[0].is_plural else singular
+    verb = plural if len(callers) > 1 or callers[0].is_plural else singular
     names = [one.text for one in callers]
     prefix = "the clients of "
     if all(name.startswith(prefix) for name in names):

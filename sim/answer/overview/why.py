@@ -79,7 +79,7 @@ class Why:
         if source.reason_to_replay and not (self.comparison and self.comparison._may_replay):
             return []
         found = list(self._of_verdicts())
-        if found and self.variants[2:]:
+        if found and len(self.variants) > 2:
             if not (side_by_side := self._failures_side_by_side(source, found)):
                 return found  # other flows would have no pair of columns to stand in
             found = side_by_side
@@ -88,7 +88,7 @@ class Why:
         harmed = [flow for flow in self._harmed() if explained.isdisjoint([flow.label, flow.source])]
         if not (found or harmed or self.comparison):
             harmed = sorted(self.shown, key=self._total_time_s)[-1:]
-        found += self._unexplained_failures(source, found) if not self.variants[2:] else []
+        found += self._unexplained_failures(source, found) if len(self.variants) <= 2 else []
         return found + [section for flow in harmed for section in self._of_flow(source, flow)]
 
     def _unexplained_failures(self, source: PathSource, of_verdicts: Sequence[Section]) -> list[Section]:
@@ -125,7 +125,7 @@ class Why:
         return [section for flow in chosen for section in self._section(source, flow, self.variants, None)]
 
     def _column(self, variant: str) -> str:
-        return variant if self.variants[2:] else ""
+        return variant if len(self.variants) > 2 else ""
 
     def _cells(self, verdict: OverallVerdict) -> list[Cell]:
         """Return the cells that the verdict names, and the most serious deciding cell of each other flow."""
@@ -226,13 +226,13 @@ def why_table(
         return None
     is_by_variant = any(section.variant for section in sections)
     has_difference = is_compared and any(one.rows.cohort and len(one.rows.values) == 2 for one in sections)
-    headers = list(variants) if variants[1:] else [""]
+    headers = list(variants) if len(variants) > 1 else [""]
     if is_by_variant:
         headers = [variants[0], "variant"] if len(sections[0].rows.values) > 1 else [""]
     cohorts = {_cohort_text(section) for section in sections}
     rows = []
     for section in sections:
-        flow = f"{section.flow} connecting" if section.subject.noun == CONNECT and sections[1:] else section.flow
+        flow = f"{section.flow} connecting" if section.subject.noun == CONNECT and len(sections) > 1 else section.flow
         flow += f" ({_cohort_text(section)})" if len(cohorts) > 1 else ""
         columns = list(section.rows.values) if is_by_variant else variants
         has_total = has_difference and len(sections) == 1
@@ -250,10 +250,10 @@ def why_table(
 def _with_title(grid: TextTable, sections: Sequence[Section]) -> TextTable:
     """Add the title and the caption, and move the labels that all rows share into the title."""
     variants, flows = (list(dict.fromkeys(row[column] for row in grid.rows)) for column in (0, 1))
-    kept = [column for column, labels in enumerate((variants, flows)) if labels[1:] or (column == 0 and labels[0])]
+    kept = [column for column, labels in enumerate((variants, flows)) if len(labels) > 1 or (column == 0 and labels[0])]
     grid = grid.select_columns([*kept, *range(2, len(grid.headers))])
     nouns = {section.subject.noun for section in sections}
-    noun, owner = nouns.pop() if len(nouns) == 1 else "request", "" if flows[1:] else f" of {flows[0]}"
+    noun, owner = nouns.pop() if len(nouns) == 1 else "request", "" if len(flows) > 1 else f" of {flows[0]}"
     cohorts = {_cohort_text(section) for section in sections}
     if all(section.rows.cohort is None for section in sections):
         remains = any(label.activity == UNFINISHED for section in sections for label in section.rows.labels)
@@ -281,9 +281,9 @@ def _parts(section: Section, variants: int, *, has_total: bool) -> list[tuple[st
         named = [(name, part) for name, part in parts if name != REST]
         return named[: MOST_ROWS_OF_MANY if variants <= MOST_EXPLAINED_IN_FULL else 1]
     values = np.nan_to_num([own[0] for own in section.rows.values.values()])
-    if parts[1:] and (values[:, parts[-1][1]].sum(axis=1) <= INVISIBLE * values.sum(axis=1)).all():
+    if len(parts) > 1 and (values[:, parts[-1][1]].sum(axis=1) <= INVISIBLE * values.sum(axis=1)).all():
         parts.pop()
-    return [*parts, (TOTAL, slice(None))] if has_total and parts[1:] else parts
+    return [*parts, (TOTAL, slice(None))] if has_total and len(parts) > 1 else parts
 
 
 def _all_parts(section: Section) -> list[tuple[str, slice]]:

@@ -109,7 +109,7 @@ class Flows:
         first_runs = (self._results.of(variant)[0] for variant in self._variants)
         regions = dict.fromkeys(name for run in first_runs for name in FlowInRun(run, traffic.key, Users()).regions)
         subjects = [Subject(f"{traffic.source} from {region}", "source", traffic.source, region) for region in regions]
-        return [NamedFlow(subject, traffic.key, traffic.kind) for subject in subjects] if subjects[1:] else []
+        return [NamedFlow(subject, traffic.key, traffic.kind) for subject in subjects] if len(subjects) > 1 else []
 
     # Harm
 

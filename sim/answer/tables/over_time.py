@@ -275,9 +275,9 @@ class OverTime:
 
 def _resource_names(resource: SaturatedResource) -> Sequence[str]:
     """Return the saturated members, or the first of many. Their group stands for them if none is typical."""
-    if resource.replications or (resource.subjects[MOST_MEMBERS:] and resource.is_intermittent):
+    if resource.replications or (len(resource.subjects) > MOST_MEMBERS and resource.is_intermittent):
         return [resource.group]
-    return resource.subjects[:1] if resource.subjects[MOST_MEMBERS:] else resource.subjects
+    return resource.subjects[:1] if len(resource.subjects) > MOST_MEMBERS else resource.subjects
 
 
 def _call_subjects(scopes: Sequence[Scope]) -> dict[str, Subject]:

@@ -138,7 +138,7 @@ def _remark(usage: Usage) -> str:
 def instance_notes(variant: VariantResources, phases: Sequence[Phase], rows: Sequence[ResourceRow]) -> list[str]:
     """Return a sentence for each instance that differs from its peers in a way that the rows do not show."""
     shown = {row.resource for row in rows if row.variant == variant.name}
-    with_row = {one.members[0][0] for one in variant.usages(phases) if one.name in shown and not one.members[0][1:]}
+    with_row = {one.members[0][0] for one in variant.usages(phases) if one.name in shown and len(one.members[0]) <= 1}
     notes = []
     for odd in odd_instances(variant.windows, phases):
         if odd.name not in with_row:

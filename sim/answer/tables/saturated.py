@@ -51,7 +51,7 @@ def _of_saturated_members(whole: Usage) -> SaturatedResource:
     by_run, holder = whole.use.saturated_s, main_holder(whole.use)
     total_s = sum(map(Counter, by_run), Counter[str]())
     members = sorted(total_s, key=lambda name: -total_s[name])
-    if not members[1:] and whole.members[0][1:]:
+    if len(members) <= 1 and len(whole.members[0]) > 1:
         return _describe(whole, str(whole.family.members[members[0]]), members, holder)
     counts, running = _counts_while_saturated(whole)
     if counts.sum() >= MOST_AT_ONCE * running.sum():

@@ -122,7 +122,7 @@ class Tables:
     @cached_property
     def _instance_notes(self) -> list[str]:
         return [
-            f"In {variant.name}, {note}" if self._names[1:] else note
+            f"In {variant.name}, {note}" if len(self._names) > 1 else note
             for variant in self._variants
             for note in instance_notes(variant, self._incident_phases, self.resource_rows)
         ]

@@ -77,7 +77,7 @@ class EventText:
         if len(names) <= MOST_NAMED or not all(name in self.log.owner for name in names):
             return listed(truncate_names(names, MOST_NAMED, least_hidden=2))
         services = list(dict.fromkeys(self.log.owner[name] for name in names))
-        is_whole = are_at_once and not services[1:] and set(names) == self.log.members[services[0]]
+        is_whole = are_at_once and len(services) <= 1 and set(names) == self.log.members[services[0]]
         count = "all" if is_whole else f"{len(names):,}"
         return f"{count} instances of {listed(truncate_names(services, MOST_SERVICES, least_hidden=2))}"
 

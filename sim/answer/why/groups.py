@@ -81,7 +81,7 @@ class Group:
     @property
     def subject(self) -> str:
         """Where its requests ended: some services, or one instance if the others were healthy."""
-        if self.places[1:]:
+        if len(self.places) > 1:
             return names(self.owners.get(one, one) for one in self.places)
         return culprit_name(self.culprit)
 
@@ -89,7 +89,7 @@ class Group:
     def is_unreachable(self) -> bool:
         """Whether its requests found no live server. Time in the network counts if its one instance was down."""
         fault = self.culprit.active_fault if self.how == "way" and self.subject not in self.places else None
-        return self.how in UNREACHABLE or bool(fault and fault.takes_down and not self.places[1:])
+        return self.how in UNREACHABLE or bool(fault and fault.takes_down and len(self.places) <= 1)
 
     @property
     def queued_at(self) -> str:
@@ -121,7 +121,7 @@ class Group:
 
     def sentence(self) -> str:
         """Return `92 % of the failed requests found no instance of stock (called by web)`."""
-        first, callers = self.culprit.first, [path[-2] for path in self.paths if path[2:]]
+        first, callers = self.culprit.first, [path[-2] for path in self.paths if len(path) > 2]
         phrase, service = PHRASES[self.how], self.subject
         if self.how == "work" and self.outline.service(self.places[0]).carries:  # perhaps while it had no leader
             phrase, service = "waited {time} for {service} to accept their message", self.places[0]

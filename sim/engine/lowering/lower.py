@@ -250,7 +250,7 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
             if edge.policy.mirror is not None:
                 mirrors = self._mirror_edges(edge, edge.policy.mirror)
                 to.mirror, to.mirror_share = mirrors[0], edge.policy.mirror.share
-                to.mirror_routes = 1 + store_in_arena(S, np.array(mirrors)) if mirrors[1:] else 0
+                to.mirror_routes = 1 + store_in_arena(S, np.array(mirrors)) if len(mirrors) > 1 else 0
             self._fill_call_policy(to, edge.policy)
             if edge.client in proxies:
                 self._fill_forwarded_edge(row, edge.policy, proxies[edge.client])

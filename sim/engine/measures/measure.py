@@ -137,7 +137,7 @@ class MeasureInput:
     def without_reconnects(self) -> MeasureInput:
         """These traffic classes without the long-lived ones, unless there are no others. Their requests only open
         connections, and more of those fail if clients notice a dead server sooner."""
-        others = [name for name in self.names if name not in self.long_lived] if self.names[1:] else []
+        others = [name for name in self.names if name not in self.long_lived] if len(self.names) > 1 else []
         return replace(self, names=others) if 0 < len(others) < len(self.names) else self
 
 

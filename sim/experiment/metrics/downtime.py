@@ -95,11 +95,6 @@ class FaultTimeline:
         inside = (self._starts_s < end_s) & (self._ends_s > start_s)
         return tuple(dict.fromkeys(self._causes[index] for index in np.flatnonzero(inside)))
 
-    def count_episodes_between(self, start_s: float, end_s: float) -> int:
-        """Return the number of fault occurrences that were active at some time in (start_s, end_s)."""
-        begun = int(np.searchsorted(self._starts_s, end_s, side="left"))
-        return begun - int(np.searchsorted(self._sorted_ends_s, start_s, side="right"))
-
 
 def failure_entry_by_episode(faults: Sequence[FaultOutline]) -> Mapping[str, str]:
     """Return a mapping from the name of each fault occurrence to the entry of the scenario's `failures` that caused

@@ -94,7 +94,7 @@ class Family:
     def _with_rows(self, together: Measures, members: Sequence[str], activity: Activity) -> Measures:
         if next(iter(together.values())).amount.ndim > 1:
             return together
-        each = [self.read([name], activity) for name in members] if members[1:] else [together]
+        each = [self.read([name], activity) for name in members] if len(members) > 1 else [together]
         return {
             name: one._replace(
                 amount=np.array([own[name].amount for own in each]), base=np.array([own[name].base for own in each])

@@ -25,7 +25,7 @@ PRESENT = 0.9
 
 def whole_usage(family: Family, windows: Windows) -> Usage:
     names = list(family.members)
-    key = family.members[names[0]] if family.is_of_nodes and not names[1:] else family.key
+    key = family.members[names[0]] if family.is_of_nodes and len(names) <= 1 else family.key
     return Usage(str(key), family, [names] * len(windows.activities), windows)
 
 
@@ -53,7 +53,7 @@ class Members:
         groups = [part for group in groups for part in self._by_saturation(group)]
         if len(groups) == 1 and (leaders := self._changing_leaders(means[0][0])):
             return [leaders, self._others(leaders) if self.whole.saturated_s else self.whole]
-        return list(map(self._usage, groups)) if groups[1:] else [self.whole]
+        return list(map(self._usage, groups)) if len(groups) > 1 else [self.whole]
 
     def busiest(self) -> Usage | None:
         """Return the busiest member, or that of each run, if the members differ in the whole time."""
@@ -133,7 +133,7 @@ class Members:
 
     def _label(self, names: Sequence[str]) -> str:
         family, outline = self._family, self._windows.outline
-        if not names[1:]:
+        if len(names) <= 1:
             return str(family.members[names[0]])
         places = () if family.is_of_nodes else outline.service(family.services[0]).all_placed_instances
         nodes = {place.name: place.node for place in places}

@@ -90,7 +90,7 @@ class CandidateParameters:
 
         def time_s(unknown: Unknown) -> float:
             path = key_path(unknown.key)
-            return sum(self.work.get(path[1], ())) if path[0] == "services" and path[1:] else float("inf")
+            return sum(self.work.get(path[1], ())) if path[0] == "services" and len(path) > 1 else float("inf")
 
         # A test of the present cores says nothing about more cores, and its short stages little about slow periods.
         testable = [

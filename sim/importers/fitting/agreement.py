@@ -164,7 +164,7 @@ class _EndpointComparison:
             "",
         ):
             path.append(below)
-        where = f" It begins in {path[-1]}, where {self.describe_difference(path[-1])}." if path[1:] else ""
+        where = f" It begins in {path[-1]}, where {self.describe_difference(path[-1])}." if len(path) > 1 else ""
         return f"{first}.{where} {self.handlers[path[-1]].suspicion}"
 
 

@@ -222,7 +222,9 @@ def _fit_system(sources: Sources, options: FitOptions, file_name: str, progress:
 
 
 def _corrected_row(row: ServiceSummaryRow, scenario: Scenario, values: list[Correction]) -> ServiceSummaryRow:
-    changed = {path[2] for one in values if (path := key_path(one.service))[:2] == ("services", row.name) and path[2:]}
+    changed = {
+        path[2] for one in values if (path := key_path(one.service))[:2] == ("services", row.name) and len(path) > 2
+    }
     if "instances" in changed and (service := scenario.forms[scenario.baseline].services.get(row.name)):
         row = replace(row, instances=service.instances)
     return replace(row, limit="corrected") if changed & {"cores", "concurrency", "autoscale"} else row

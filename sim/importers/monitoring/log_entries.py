@@ -144,7 +144,7 @@ def cluster_name(cluster: str, authority: str, sni: str) -> str:
 @lru_cache(maxsize=4096)
 def common_log_time_s(date: str) -> float:
     clock = int(date[12:14]), int(date[15:17]), int(date[18:20])
-    zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if date[21:] else 0
+    zone_s = int(f"{date[21]}1") * (3600 * int(date[22:24]) + 60 * int(date[24:26])) if len(date) > 21 else 0
     day = int(date[7:11]), MONTHS.index(date[3:6].lower()) + 1, int(date[:2])
     return float(calendar.timegm((*day, *clock)) - zone_s)
 

@@ -256,7 +256,7 @@ def _span_shape(attributes: Mapping[str, str]) -> tuple[int, str]:
 def _span_operation(name: str, fields: Mapping[str, str]) -> tuple[str, str, bool]:
     """Return the HTTP method, the operation, and whether the operation is a declared route."""
     words = name.split()
-    words = words[1:] if words[1:] and words[0].upper() == "HTTP" else words
+    words = words[1:] if len(words) > 1 and words[0].upper() == "HTTP" else words
     first_word = words[0].upper().rstrip(":") if words else ""
     method = fields["method"].upper() or (first_word if first_word in METHODS and not fields["store"] else "")
     if fields["rpc"]:

@@ -62,7 +62,7 @@ def misspellings(
 
 def first_of(noun: str, names: Sequence[str]) -> str:
     """Return `the edge a – b`, or `the edge a – b and 3 more`."""
-    return f"the {noun} {names[0]}" + (f" and {len(names) - 1:,} more" if names[1:] else "")
+    return f"the {noun} {names[0]}" + (f" and {len(names) - 1:,} more" if len(names) > 1 else "")
 
 
 @lru_cache(maxsize=1024)

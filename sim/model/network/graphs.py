@@ -166,7 +166,8 @@ def _ignored_parts(graph: nx.Graph, *, is_map: bool) -> Iterator[str]:
     yield from (text for _, text in ignored_vertex_attributes(graph))
     yield from (text for _, text in _unread_attributes(graph, is_map=is_map, only_network=True))
     if isolated := [str(name) for name, degree in graph.degree if not degree]:
-        yield f"{first_of('vertex', isolated)} {'are' if isolated[1:] else 'is'} left out, since no edge leads there"
+        verb = "are" if len(isolated) > 1 else "is"
+        yield f"{first_of('vertex', isolated)} {verb} left out, since no edge leads there"
 
 
 def _unread_attributes(graph: nx.Graph, *, is_map: bool, only_network: bool = False) -> Iterator[tuple[str, str]]:

@@ -127,8 +127,10 @@ def unread_attributes(
         if name.lower() not in known and (not only_network or _NETWORK_PROPERTY.search(name))
     ]
     if names:
-        shown = names[:_MOST_NAMED] + ([f"{len(names) - _MOST_NAMED:,} more"] if names[_MOST_NAMED:] else [])
+        shown = names[:_MOST_NAMED] + ([f"{len(names) - _MOST_NAMED:,} more"] if len(names) > _MOST_NAMED else [])
         yield (
             f"{noun}_attributes",
-            f"the {noun} attribute{'s' if names[1:] else ''} {listed(shown)} {'are' if names[1:] else 'is'} not read",
+            f"the {noun} attributes {listed(shown)} are not read"
+            if len(names) > 1
+            else f"the {noun} attribute {listed(shown)} is not read",
         )

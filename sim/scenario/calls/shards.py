@@ -75,7 +75,9 @@ class ShardResolver:
         if name in self.chosen or name not in self._maps:
             return step_for(self.chosen.get(name, name))
         shard_map, branches = self._maps[name], self._branches(name, lambda shard: (step_for(shard),))
-        return ByKey(shard_map, branches, tuple(map(self._redirect, shard_map.shards if shard_map.stages[1:] else ())))
+        return ByKey(
+            shard_map, branches, tuple(map(self._redirect, shard_map.shards if len(shard_map.stages) > 1 else ()))
+        )
 
     def _redirect(self, shard: str) -> Call:
         policy = self._scope.direct_policy(shard, WRONG_SHARD)

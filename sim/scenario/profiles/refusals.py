@@ -108,7 +108,7 @@ def _rules_at(form: ScenarioForm, path: KeyPath) -> Iterator[tuple[str, Accepted
     products = [part.partition("@")[0] for part in path[1 if path[0] == "registry" else 2 :]]
     if path[0] == "services":
         products.append(PROBING_PRODUCT)
-    if path[0] == "services" and path[2:3] == ("consume",) and path[3:]:
+    if path[0] == "services" and path[2:3] == ("consume",) and len(path) > 3:
         store = form.stores.get(path[3].partition(".")[0])
         products += [store.kind] if store else []
     for product in dict.fromkeys(products):

@@ -162,7 +162,7 @@ class RolloutResolver:
             elif rollout.repeat != self._releases[name][-1].rollout.repeat:
                 text = "a rollback must recur as often as the rollout that it undoes; give both the same repeat"
                 findings.add(rollout, ("rollback",), text, ("rollouts",))
-            return earlier[-2] if earlier[1:] else None
+            return earlier[-2] if len(earlier) > 1 else None
         tree = copy_tree(earlier[-1].given)
         problems = PatchProblems()
         apply_merge_patch(tree, rollout.change.patch, service_node(), problems)

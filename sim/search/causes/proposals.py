@@ -59,7 +59,9 @@ def _hedge_delay(account: Account, edges: list[Edge]) -> str:
 
 def hedge(account: Account, group: Group) -> Iterator[Relaxation]:
     edges, place = [edge for edge in _calls_to(account, group) if edge.section == "services"], group.places[0]
-    is_idle = place in account.form.services and account.instances(place)[1:] and account.mean_saturation(place) < 0.6
+    is_idle = (
+        place in account.form.services and len(account.instances(place)) > 1 and account.mean_saturation(place) < 0.6
+    )
     if edges and is_idle and group.how in ("work", "queue") and not _writes(account, edges):
         policy = {"after": _hedge_delay(account, edges), "attempts": 2}
         text = f"a hedged request to {group_of(account.tree, place)} after {policy['after']}"
@@ -105,7 +107,7 @@ def shield(account: Account, group: Group) -> Iterator[Relaxation]:
         if "shared" in cache and "ttl" in cache["shared"] and group.how in BROKEN:
             stale = account.calls.change_parameters([edge], "cache", {"stale_if_error": "10min"})
             yield Relaxation(f"stale entries served while {edge.to.service} fails", stale)
-        elif "local" in cache and steps and account.instances(edge.client)[2:] and group.how not in BROKEN:
+        elif "local" in cache and steps and len(account.instances(edge.client)) > 2 and group.how not in BROKEN:
             changes: dict[str, Any] = {
                 f"services.{name}": {"instances": 2, "steps": [{**steps[0].step, "cache": cache}]}
             }
@@ -153,7 +155,7 @@ def safe_rollout(account: Account, group: Group) -> Iterator[Relaxation]:
 
 def optional_call(account: Account, group: Group) -> Iterator[Relaxation]:
     edges, changes = _calls_to(account, group), dict[str, Any]()
-    for name, step in account.steps("call") if not group.places[1:] else ():
+    for name, step in account.steps("call") if len(group.places) <= 1 else ():
         own = [edge for edge in edges if edge.client == name and step.body in (str(edge.to), edge.to.service)]
         store = account.form.stores.get(group.places[0])
         is_extra = "memory" in store.parameters if store else len(set(called_services(list(step.siblings)))) > 1

@@ -41,7 +41,7 @@ def _replaces_named_step(step: Step, named: Sequence[Step]) -> bool:
 
 def _smaller_subsets(settings: Sequence[str]) -> Generator[Sequence[str], bool]:
     """Yield subsets to try, and receive whether each sufficed: the likeliest alone, then all but one at a time."""
-    for key in settings[:2] if settings[1:] else ():
+    for key in settings[:2] if len(settings) > 1 else ():
         if (yield [key]):
             return
     for key in reversed(settings):

@@ -108,7 +108,9 @@ class Ranking(NotebookDisplay):
             advice = "the same command resumes it" if self.is_interrupted else f"try --budget {self._enough_runs()}runs"
             return f"{cause}; screening suggests {listed(screened)}" if screened else f"{cause}; {advice}"
         rivals = [e.key for e in self.effects if e is not first and e.size_interval[1] >= first.size_interval[0]]
-        certainty = f"; {listed(rivals[:3])}{' and others' if rivals[3:] else ''} may matter as much" if rivals else ""
+        certainty = (
+            f"; {listed(rivals[:3])}{' and others' if len(rivals) > 3 else ''} may matter as much" if rivals else ""
+        )
         scope = f"Interrupted; of the {len(self.effects)} measured so far, " if self.is_interrupted else ""
         return (
             f"{scope}{first.key} ({first.value}) matters most for {self.metric}, "

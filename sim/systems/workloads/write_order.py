@@ -25,7 +25,7 @@ def contradictory_reads(reads: Sequence[Evidence], evidence: Sequence[Evidence])
         if sum(isinstance(node, Operation) for node in component) > 1:
             shown = sorted({one for node in component for one in users.get(node, ())}, key=lambda one: one.start)
             steps = [one for at, one in enumerate(shown) if not at or _observation(one) != _observation(shown[at - 1])]
-            text = ", then ".join(map(str, steps[:4])) + (" …" if steps[4:] else "")
+            text = ", then ".join(map(str, steps[:4])) + (" …" if len(steps) > 4 else "")
             yield Violation(f"no order of the writes explains what {shown[0].session} saw: {text}", steps)
 
 

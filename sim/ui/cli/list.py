@@ -175,7 +175,7 @@ def _form_entry(kind: str, form: type[Form], example: str) -> CatalogEntry:
 
 def _system_entries(kinds: Mapping[str, type[System]], written: str) -> Iterator[CatalogEntry]:
     for name, kind in kinds.items():
-        versions = f" ({' or '.join(kind.names()[1:])})" if kind.names()[1:] else ""
+        versions = f" ({' or '.join(kind.names()[1:])})" if len(kind.names()) > 1 else ""
         yield CatalogEntry(
             name + versions,
             kind_description(name, kind),

@@ -44,7 +44,9 @@ def write_pictures(results: Results, comparison: Comparison, folder: Path) -> li
     drawings |= {"latency.png": partial(latency_ccdf, results), "differences.png": partial(forest, comparison)}
     drawings["overview.png"] = partial(overview, results)
     for variant, stem in distinct_stems(results.variants[:MOST_SYSTEM_PICTURES]).items():
-        drawings[f"system-{stem}.png" if results.variants[1:] else "system.png"] = partial(system, results, variant)
+        drawings[f"system-{stem}.png" if len(results.variants) > 1 else "system.png"] = partial(
+            system, results, variant
+        )
     if results.has_queues:
         drawings["queues.png"] = partial(lag, results)
     for variant, stem in distinct_stems(variants_with_views(results)).items():

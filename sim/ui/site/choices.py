@@ -113,7 +113,7 @@ def _implied_value(path: KeyPath, design: Mapping[str, Any]) -> str:
     """Return the value of a key that is not set, or "" if that is not known here."""
     if path[0] == "services" and path[2:] == ("instances",):
         return "" if "autoscale" in design["services"].get(path[1], ()) else "1"
-    caller = design[path[0]].get(path[1], {}) if path[0] in ("services", "traffic") and path[1:] else {}
+    caller = design[path[0]].get(path[1], {}) if path[0] in ("services", "traffic") and len(path) > 1 else {}
     has_wider_block = "defaults" in design or "default" in caller.get("calls", ())
     if "profile" in caller or (path[2:3] == ("calls",) and has_wider_block):
         return ""  # the call may inherit the key

@@ -35,7 +35,7 @@ def _concern_clause(results: Replications, variant: str, concern: Concern) -> st
     """Return the clause about one concern, or "". A share is harm if it is notable in any traffic class."""
     total = concern.amount(results._measured(variant).seen)
     sources = [source.name for source in results.models[variant].sources]
-    if concern.is_per_class and sources[1:] and total > 0.0:
+    if concern.is_per_class and len(sources) > 1 and total > 0.0:
         own = {name: concern.amount(results._measured(variant, name).seen) for name in sources}
         harmed = sorted((name for name in own if own[name] > concern.notable), key=lambda name: -own[name])
         classes = truncate_names([f"{name} {concern.text(own[name])}" for name in harmed], MOST_NAMED)

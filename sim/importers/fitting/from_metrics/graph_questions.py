@@ -51,7 +51,7 @@ def split_questions(graph: CallGraph, guessed_splits: Mapping[str, list[str]]) -
         question, assumed = f"How does {first} split its requests among {named}?", "Equal shares were assumed"
     else:
         question, assumed = f"What share of its requests does {first} send to {named}?", "That share was guessed"
-    assumed += f", and likewise for {listed(truncate_names(names[1:], 3))}" if names[1:] else ""
+    assumed += f", and likewise for {listed(truncate_names(names[1:], 3))}" if len(names) > 1 else ""
     other = min(graph.alternative_callees(first) - {callees[0]})
     options = f"{{weight: 9, steps: [{{call: {callees[0]}}}]}}, {{weight: 1, steps: [{{call: {other}}}]}}"
     example = f"steps: [{{choose: [{options}]}}]"

@@ -185,7 +185,7 @@ def _infer_backoff(waits_s: list[np.ndarray]) -> Any:
     mean_s, cv = float(waits_s[0].mean()), float(waits_s[0].std() / max(waits_s[0].mean(), 1e-9))
     if np.median(waits_s[0]) < NO_WAIT_S:
         return "none"
-    factor = round(float(waits_s[1].mean()) / mean_s * 2.0) / 2.0 if waits_s[1:] and len(waits_s[1]) >= 3 else 1.0
+    factor = round(float(waits_s[1].mean()) / mean_s * 2.0) / 2.0 if len(waits_s) > 1 and len(waits_s[1]) >= 3 else 1.0
     jitter, share = ("full", 0.5) if cv > 0.38 else ("equal", 0.75) if cv > 0.12 else ("none", 1.0)
     if jitter == "none" and factor <= 1.0:
         return format_duration(mean_s, 2)

@@ -66,7 +66,7 @@ def _entries(selection: Selection, caller: str, most: int, *, splits_causes: boo
     has_variants = len(selection._all_results.variants) > 1
     entries = []
     for reader, budget in sorted(found, key=lambda entry: subjects.index(entry[0].name)):
-        names = [reader.name if subjects[1:] or not has_variants else "", reader.variant if has_variants else ""]
+        names = [reader.name if len(subjects) > 1 or not has_variants else "", reader.variant if has_variants else ""]
         entries.append(Entry(", ".join(filter(None, names)), reader.name, budget))
     return entries
 
@@ -150,10 +150,10 @@ def _downtime_title(entries: Sequence[Entry]) -> str:
     sentences = []
     if statuses := {entry.label: status for entry in entries if (status := objective_status(entry.budget))}:
         missing = [quoted(label) for label, status in statuses.items() if status == "misses"]
-        if missing and not entries[1:]:
+        if missing and len(entries) <= 1:
             sentences.append("The objective is missed")
         elif missing:
-            verb = "miss" if missing[1:] else "misses"
+            verb = "miss" if len(missing) > 1 else "misses"
             sentences.append(f"{listed(truncate_names(missing, MOST_NAMED))} {verb} the objective")
         else:
             sentences.append(
@@ -163,7 +163,7 @@ def _downtime_title(entries: Sequence[Entry]) -> str:
         return ". ".join([*sentences, "No downtime was found"])
     cause, share = next(iter(worst.budget.causes.items()))
     part = format_quantity(min(share.value / (1.0 - worst.budget.availability.value), 1.0), "share", 2)
-    owner = f" of {quoted(worst.label)}" if entries[1:] else ""
+    owner = f" of {quoted(worst.label)}" if len(entries) > 1 else ""
     amount = "All" if len(worst.budget.causes) == 1 else part
     return ". ".join([*sentences, f"{amount} of the downtime{owner} comes from {quoted(str(cause))}"])
 

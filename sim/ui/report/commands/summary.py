@@ -80,7 +80,7 @@ def print_causes(
     for group in groups.values():
         (first, cause), *others = group.items()
         console.print()
-        if results.variants[1:]:
+        if len(results.variants) > 1:
             print_paragraph(console, listed(group), style="bold")
         differs = any(other.summary != cause.summary for _, other in others)
         shown = replace(cause, summary="") if full else cause
@@ -99,7 +99,7 @@ def _print_fixes(results: Results, causes: Mapping[str, RootCause], console: Con
             )
     for (text, _), variants in alike.items():
         cause, selection = causes[variants[0]], "".join(f"--variant {name} " for name in variants if needs_selection)
-        also = f". The first also helps {listed(variants[1:])}" if variants[1:] else ""
+        also = f". The first also helps {listed(variants[1:])}" if len(variants) > 1 else ""
         if cause.fixes:
             title = f"For {variants[0]}{also}" if len(causes) > 1 else ""
             print_fixes(console, cause, LABEL_WIDTH, selection, title, full=full)
@@ -140,6 +140,6 @@ def results_html(results: Results) -> str:
     causes = known_causes(results)
     parts = [notebook_html(compared, overview.blocks())]
     for name, cause in causes.items():
-        parts.append((f"<h5>{escape(name)}</h5>" if results.variants[1:] else "") + cause_html(cause))
+        parts.append((f"<h5>{escape(name)}</h5>" if len(results.variants) > 1 else "") + cause_html(cause))
     parts += [html_paragraph([str(note)]) for note in results.notes]
     return "".join(parts) + (html_paragraph(claims) if (claims := claim_lines(results)) else "")

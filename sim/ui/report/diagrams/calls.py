@@ -90,7 +90,7 @@ def _balancing_lines(service: ServiceOutline, readings: StillReadings, balancers
     if policies := dict.fromkeys(one.policy for one in balancers if one.callee == service.name):
         yield f"by {', '.join(policies)}"
     shares = [readings.shares[name] for name in service.all_instances if name in readings.shares]
-    if shares[MOST_SHARES:]:
+    if len(shares) > MOST_SHARES:
         yield f"{share_text(shares)} of calls each"
     elif shares:
         yield f"{' : '.join(f'{100 * share:.0f}' for share in shares)} %"

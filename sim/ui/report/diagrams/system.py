@@ -53,9 +53,9 @@ def system(
     texts = [note.dated_text(shown.run.end_s) for note in notes] if shown else []
     readings = StillReadings({}, mean_shares(model, measured) if is_described else {}, notes, texts)
     if show == "machines" or (show is None and not unfold and any(note.concerns_machines for note in notes)):
-        run = f"; notes of run {shown.run.replication + 1}" if shown and notes and measured[1:] else ""
+        run = f"; notes of run {shown.run.replication + 1}" if shown and notes and len(measured) > 1 else ""
         readings = readings._replace(utilizations=mean_utilizations(machine_picture(model), measured))
-        subtitle = f"variant {variant}; mean utilizations" if results.variants[1:] else "mean utilizations"
+        subtitle = f"variant {variant}; mean utilizations" if len(results.variants) > 1 else "mean utilizations"
         return _machine_plot(machine_picture(model, readings.utilizations), readings, results.title, subtitle + run)
     from sim.ui.report.diagrams.calls import call_plot  # networkx takes long to import
 

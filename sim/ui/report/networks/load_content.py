@@ -78,9 +78,9 @@ def _higher(first: float, second: float) -> float:
 
 def _vertex(sites: nx.Graph, group: list[str], within: float, interface: float) -> DrawnVertex:
     nodes, sources = ([one for name in group for one in sites.nodes[name][key]] for key in ("nodes", "sources"))
-    lines = [_group_name(group) if group[1:] else group[0]]
+    lines = [_group_name(group) if len(group) > 1 else group[0]]
     if nodes:
-        lines.append(f"{len(nodes):,} nodes" if nodes[1:] else nodes[0])
+        lines.append(f"{len(nodes):,} nodes" if len(nodes) > 1 else nodes[0])
     if sources:
         lines.append(f"({shorten(', '.join(dict.fromkeys(sources)), NAME_CHARS, placeholder=' …')})")
     inner = {"within": within, "interface": interface}

@@ -26,7 +26,9 @@ def balanced_services(model: Plain) -> dict[str, list[str]]:
     """Return the instances of each service that has several. Stores route their own requests."""
     stores = {one["name"] for one in model["directories"]}
     instances = {one["name"]: [*one["instances"], *one["spare"]] for one in model["services"] if one["endpoints"]}
-    return {name: [one["name"] for one in own] for name, own in instances.items() if own[1:] and name not in stores}
+    return {
+        name: [one["name"] for one in own] for name, own in instances.items() if len(own) > 1 and name not in stores
+    }
 
 
 def balancers(model: Plain) -> list[Balancer]:
@@ -63,7 +65,7 @@ def policy_captions(model: Plain) -> Iterator[str]:
         for policy, names in callees.items()
     ]
     if texts:
-        yield f"Balancing: {'; '.join(texts[:MOST_IN_CAPTION])}{'; …' * bool(texts[MOST_IN_CAPTION:])}"
+        yield f"Balancing: {'; '.join(texts[:MOST_IN_CAPTION])}{'; …' * (len(texts) > MOST_IN_CAPTION)}"
 
 
 def arrivals_by_instance(run: Run, instances: Sequence[str]) -> np.ndarray:

@@ -77,7 +77,9 @@ class Inventory:
         return "" if self._singled_out.isdisjoint([Subject("node", node["name"]), *instances]) else str(node["name"])
 
     def _clients_card(self, sources: Sequence[str]) -> Part:
-        title = shortened(f"{len(sources):,} classes" if sources[1:] else sources[0], self.card_width - ASIDE_WIDTH)
+        title = shortened(
+            f"{len(sources):,} classes" if len(sources) > 1 else sources[0], self.card_width - ASIDE_WIDTH
+        )
         subjects = tuple(Subject("clients", source) for source in sources)
         card = Part("clients", f"clients of {', '.join(sources)}", title, "clients", subjects)
         card.box = Box(0.0, 0.0, self.card_width, card.content_top)
@@ -87,7 +89,7 @@ class Inventory:
         names = [node["name"] for node in nodes]
         hosted = [one for name in names for one in self._hosted[name]]
         title = shortened(_group_title(names, "machines"), self.card_width - ASIDE_WIDTH + 2 * PADDING)
-        name = f"machine {names[0]}" + (f" and {len(names) - 1:,} more" if names[1:] else "")
+        name = f"machine {names[0]}" + (f" and {len(names) - 1:,} more" if len(names) > 1 else "")
         subjects = tuple(Subject("node", name) for name in names)
         card = Part("machine", name, title, _hardware(nodes), subjects, tuple(_meters(nodes, hosted)))
         card.zones, card.children = (nodes[0]["zone"],), self._tiles(hosted)
@@ -146,7 +148,7 @@ def grouped[Item](items: Iterable[Item], key: Callable[[Item], Hashable]) -> lis
 def _group_title(names: Sequence[str], plural: str) -> str:
     """Return `app-1`, `6 × app`, or `6 machines` if the names have nothing in common."""
     stems = {NumberedName.parse(name).group or name for name in names}
-    if not names[1:]:
+    if len(names) <= 1:
         return names[0]
     return f"{len(names):,} {plural}" if len(stems) > 1 else f"{len(names):,} × {stems.pop()}"
 
@@ -160,7 +162,7 @@ def _hardware(nodes: Sequence[Plain]) -> str:
 
 
 def _meters(nodes: Sequence[Plain], hosted: Sequence[Hosted]) -> Iterator[Meter]:
-    busiest = ", busiest machine" if nodes[1:] else ""
+    busiest = ", busiest machine" if len(nodes) > 1 else ""
     yield Meter("CPU", f"CPU{busiest}", tuple(Subject("node", node["name"]) for node in nodes))
     if disks := tuple(Subject("disk", node["name"]) for node in nodes if node.get("disk")):
         yield Meter("disk", f"Disk{busiest}", disks)

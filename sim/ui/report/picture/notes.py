@@ -57,7 +57,7 @@ class Note(NamedTuple):
     def dated_text(self, end_s: float) -> str:
         """Return the sentence after its times: `30–55 s: …`."""
         spans = merge_spans(span for own in self.spans.values() for span in own)
-        if spans[MOST_SPANS:]:
+        if len(spans) > MOST_SPANS:
             return f"{_seconds(total_span_length_s(spans))} s in {len(spans):,} periods: {self.text}"
         texts = (f"from {_seconds(a)} s" if b >= end_s else f"{_seconds(a)}–{_seconds(b)} s" for a, b in spans)
         return f"{' and '.join(texts)}: {self.text}"
@@ -117,7 +117,7 @@ def _fault_text(faults: Sequence[DeclaredFault]) -> str:
     """Return a sentence about the faults of one cause: `node app-2 is down (“node dies”)`."""
     subjects = list(dict.fromkeys(fault.subject_text for fault in faults))
     condition = faults[0].fields.get("condition", faults[0].word)
-    return f"{_some(subjects)} {'are' if subjects[1:] else 'is'} {condition} ({quoted(faults[0].cause)})"
+    return f"{_some(subjects)} {'are' if len(subjects) > 1 else 'is'} {condition} ({quoted(faults[0].cause)})"
 
 
 def _struck_at(fault: DeclaredFault, run: Run, start_s: float) -> list[Subject]:
@@ -170,7 +170,7 @@ def _users_of(family: Family, member: str, instances: Container[str]) -> list[Su
 
 
 def _resource_text(family: Family, members: Sequence[str]) -> str:
-    if not members[1:]:
+    if len(members) <= 1:
         return str(family.members[members[0]])
     return str(family.key) + ("" if len(members) == len(family.members) else f" ({_some(members)})")
 
@@ -192,7 +192,7 @@ def _stale_notes(model: Plain, activity: Activity) -> Iterator[Note]:
     episodes = []
     for service, entries in _stale_entries(model, activity):
         own = grouped(sorted(entries, key=lambda entry: entry.span), lambda entry: entry.span[0])
-        if own[MOST_SPANS:]:
+        if len(own) > MOST_SPANS:
             yield _stale_note(entries, f"instances of {service} that cannot answer")
         else:
             episodes += own
@@ -220,7 +220,7 @@ def _stale_note(entries: Sequence[StaleEntry], servers_text: str) -> Note:
     by_caller = grouped(entries, lambda entry: entry.caller)
     spans = {own[0].caller: merge_spans(entry.span for entry in own) for own in by_caller}
     callers = [f"the clients of {name}" if kind == "clients" else name for kind, name in spans]
-    verb = "list" if callers[1:] or any(kind == "clients" for kind, _ in spans) else "lists"
+    verb = "list" if len(callers) > 1 or any(kind == "clients" for kind, _ in spans) else "lists"
     return Note("stale", "stale list", f"{_some(callers)} still {verb} {servers_text}", spans)
 
 

@@ -82,7 +82,7 @@ def _share_series(picture: MachinePicture, shares: Mapping[str, np.ndarray]) -> 
     for part in picture.parts:
         own = [shares[name] for name in part.names("instance") if name in shares]
         if own and len(part.names("service")) == 1:
-            yield part.name, [_percents(one) for one in ((np.min(own, 0), np.max(own, 0)) if own[1:] else own)]
+            yield part.name, [_percents(one) for one in ((np.min(own, 0), np.max(own, 0)) if len(own) > 1 else own)]
 
 
 def _note_json(note: Note) -> dict[str, Any]:

@@ -84,7 +84,7 @@ def _columns(inventory: Inventory, directions: Sequence[Direction], widenings: C
     for group in grouped(places, lambda place: (has_regions and place.region) or (place.name,)):
         region = group[0].region if has_regions else ""
         title = region or group[0].name
-        zones = [_zone(place, inventory, directions, 1 + widenings[title], is_only=not places[1:]) for place in group]
+        zones = [_zone(place, inventory, directions, 1 + widenings[title], is_only=len(places) <= 1) for place in group]
         sites = frozenset(site for place in group for site in place.sites)
         yield Column(_region(group, zones, directions) if region else zones[0], sites, title)
 

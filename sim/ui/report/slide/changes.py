@@ -28,7 +28,7 @@ class Difference(NamedTuple):
 
 def changes_by_variant(results: Results, baseline: str) -> dict[str, str]:
     """Return how each variant differs from the baseline; nothing if the results cannot rebuild their scenario."""
-    scenario = simulated_scenario(results, baseline) if results.variants[1:] else None
+    scenario = simulated_scenario(results, baseline) if len(results.variants) > 1 else None
     if scenario is None:
         return {}
     trees = {
@@ -80,7 +80,7 @@ def _entry_name(difference: Difference) -> str:
 
 def _clause(difference: Difference) -> str:
     path, before, after = difference
-    key = ".".join(path[1:] if path[0] in NAMED_SECTIONS and path[2:] else path)
+    key = ".".join(path[1:] if path[0] in NAMED_SECTIONS and len(path) > 2 else path)
     if after is None:
         return f"without {key}"
     old, new = _value_text(before), _value_text(after)

@@ -39,7 +39,7 @@ class Slide:
         parts = [
             f'<{heading} class="headline">{escape(self._results.title)}</{heading}>',
             f'<p class="question" title="{question}">{question}</p>' if question else "",
-            self._verdicts_html() if self._lines[1:] else self._outcome_html(),
+            self._verdicts_html() if len(self._lines) > 1 else self._outcome_html(),
             *self._remarks,
             self._picture_html(),
         ]
@@ -47,7 +47,7 @@ class Slide:
 
     def all_variants_html(self) -> str:
         """Return the lines of all variants in full, to follow the slide; "" for a single variant."""
-        if not self._lines[1:]:
+        if len(self._lines) <= 1:
             return ""
         lines = lines_html(self._runs_text, self._lines, has_links=self._has_links)
         title = f"The verdicts and changes of all {len(self._lines)} variants"

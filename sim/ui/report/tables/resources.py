@@ -18,7 +18,7 @@ def resources_grids(results: Results) -> Iterator[TextTable]:
     for variant in results.variants:
         usages = [one for one in VariantResources(results, variant).ranked if one.mean_utilization >= LEAST_UTILIZATION]
         if rows := [row for one in usages[:MOST_RESOURCES] for row in _rows(one.name, Holdings(one.use))]:
-            title = f"Resources of {variant} by flow" if results.variants[1:] else "Resources by flow"
+            title = f"Resources of {variant} by flow" if len(results.variants) > 1 else "Resources by flow"
             caption = "≈: assumes that all requests use it alike; results.resources() has all resources and flows"
             yield TextTable(title, ["resource", "flow", "utilization", "share held", "mean wait"], rows, 2, caption)
 

@@ -66,7 +66,7 @@ def states_sentences(states: States, weighted: WeightedStates | None = None) -> 
     if states.replications == 1:
         is_days = states.total_s > DAY_S
         length = f"{format_quantity(states.total_s / DAY_S)} d" if is_days else format_quantity(states.total_s, "time")
-    visits = f"{episodes:,} visits to {len(states.states):,} states" if states.states[1:] else "there is one state"
+    visits = f"{episodes:,} visits to {len(states.states):,} states" if len(states.states) > 1 else "there is one state"
     notes = states.notes if weighted is None else weighted.notes
     return [
         f"Faults alone over {length}: {visits}.",

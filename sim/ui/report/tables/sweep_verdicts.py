@@ -44,13 +44,13 @@ def best_point_sentences(points: Sequence[SweepPoint], label: Label, settings: L
         if equal := [label(point) for point, _ in by_word["equal"]]:
             yield f"  As good: {join_first_few(equal)}."
         if unclear := [(point, verdict) for point, verdict in by_word["undecided"] if verdict.least_certain_cell]:
-            at = f"at {label(unclear[0][0])}, " if unclear[1:] else ""
+            at = f"at {label(unclear[0][0])}, " if len(unclear) > 1 else ""
             where = join_first_few([label(point) for point, _ in unclear])
             yield f"  Possibly as good: {where} ({at}{unclear[0][1].text})."
     for word, introduction in INTRODUCTIONS.items():
         if found := [entry for entry in by_word[word] if entry[1].leading_cells]:
             example, verdict = max(found, key=lambda entry: _largest_ratio(entry[1]))
-            at = f"at {label(example)}, " if found[1:] else ""
+            at = f"at {label(example)}, " if len(found) > 1 else ""
             against = f" against {label(best)}" if word == "undecided" else ""
             where = join_first_few([label(point) for point, _ in found])
             yield f"  {introduction}{against}: {where} ({at}{verdict.text})."
@@ -84,7 +84,7 @@ def _largest_ratio(verdict: OverallVerdict) -> float:
 def harm_sentences(points: Sequence[SweepPoint], label: Label) -> Iterator[str]:
     """Yield the points with a backlog or harm to data, and the harm at the first and the last of them."""
     if harmed := [point for point in points if point.harm]:
-        ends = [harmed[0], harmed[-1]] if harmed[1:] and harmed[0].harm != harmed[-1].harm else harmed[:1]
+        ends = [harmed[0], harmed[-1]] if len(harmed) > 1 and harmed[0].harm != harmed[-1].harm else harmed[:1]
         details = ". ".join(f"At {label(point)}, {'; '.join(point.harm)}" for point in ends)
         where = "every point" if len(harmed) == len(points) else join_first_few([label(point) for point in harmed])
-        yield f"Harm at {where}. {details}." if harmed[1:] else f"{details}."
+        yield f"Harm at {where}. {details}." if len(harmed) > 1 else f"{details}."

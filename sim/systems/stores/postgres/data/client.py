@@ -203,7 +203,7 @@ class Postgres(Statements):
             self._require_primary(f"this {name}")
         endpoint = "read_stale" if self._reads_replica else endpoint
         command = Command(name, shown, key if type(key) is int else 0, query, query.subject)
-        if key is ALL_ROWS and connection.parts[1:]:
+        if key is ALL_ROWS and len(connection.parts) > 1:
             replies = await asyncio.gather(*(connection.call(part, endpoint, command) for part in connection.parts))
             return dict(sorted(pair for reply in replies for pair in _checked(reply).items()))
         part = connection.part_with(key) if type(key) is int else connection.parts[0]
@@ -244,9 +244,9 @@ class Transaction(Statements):
 
     async def _send(self, name: str, endpoint: str, shown: tuple[object, ...], key: object, query: Query) -> Any:
         parts = self._connection.parts
-        if key is None and parts[1:]:
+        if key is None and len(parts) > 1:
             return await self._client._send(name, endpoint, shown, key, query)
-        if key is ALL_ROWS and parts[1:]:
+        if key is ALL_ROWS and len(parts) > 1:
             raise DsimError(f"{name} needs all shards, but a transaction has one; use a client of e.g. {parts[0]}")
         part = self._connection.part_with(key) if type(key) is int else parts[0]
         if self._part not in ("", part):
