@@ -12,13 +12,4 @@
 
 A request starts in `rpc.calls`, crosses `rpc.latency` or `transport`, is admitted in `rpc.servers`, uses `resources`,
 and is counted in `metrics`. See docs/internals/life-of-a-request.md.
-
-- `clients`: State of individual clients: the requests of each tenant, and long-lived connections with their routes.
-- `links`: Bandwidth: how messages share links and network interfaces.
-- `paths`: Follow the critical paths of requests and jobs, and add up where their time goes.
-- `effects`: Business effects of requests, and the patterns that keep them consistent.
-- `messaging`: Asynchronous work: message queues, Go channels, and the end-to-end completion of a request.
-- `replication`: Replicated logs: appends, acknowledgements and commits, as traffic between the members of a group.
-- `rpc`: Calls between services: attempts, retries and filters at the client; admission and workers at the server.
-- `state`: The kernel's state: its tables, the event heap, named constants, and the allocation of task and call rows.
 """

@@ -1,29 +1,25 @@
-"""The docstrings of packages describe their modules."""
+"""The layout that CONTRIBUTING.md describes."""
 
-import ast
 import re
+from importlib import import_module
 from pathlib import Path
 
-import sim
+import pytest
 
-SOURCES = Path(sim.__file__).parent
-
-
-def undescribed_modules(package: Path) -> list[str]:
-    """Return the modules that a docstring should name in backticks, but does not.
-
-    That applies to the packages directly in `sim`, and to any other whose docstring has a list of modules. So a folder
-    of policies or faults needs no list, and a new policy needs no entry.
-    """
-    docstring = ast.get_docstring(ast.parse((package / "__init__.py").read_text("utf-8"))) or ""
-    if package.parent != SOURCES and "\n- `" not in docstring:
-        return []
-    modules = {file.stem for file in package.glob("*.py") if not file.stem.startswith("__")}
-    modules |= {file.parent.name for file in package.glob("*/__init__.py")}
-    return sorted(modules - set(re.findall(r"`(?:\w+\.)*(\w+)`", docstring)))
+ROOT = Path(__file__).parents[2]
+HOMES = ["model/nodes", "model/network", "systems/failures", "systems/registries", "model/balancing"]
 
 
-def test_each_package_describes_all_its_modules() -> None:
-    packages = [file.parent for file in SOURCES.glob("*/**/__init__.py")]
-    missing = {package.relative_to(SOURCES).as_posix(): undescribed_modules(package) for package in packages}
-    assert len(missing) > 50 and {package: modules for package, modules in missing.items() if modules} == {}
+def test_no_module_or_folder_has_a_leading_underscore() -> None:
+    files = [file.relative_to(ROOT) for file in ROOT.glob("sim/**/*.py")]
+    marked = [file for file in files if any(re.match("_[^_]", part) for part in file.parts)]
+    assert len(files) > 2000 and marked == []
+
+
+@pytest.mark.parametrize("home", HOMES)
+def test_the_home_of_a_part_leads_to_its_keys_kernel_code_and_tests(home: str) -> None:
+    docstring = import_module(f"sim.{home.replace('/', '.')}").__doc__ or ""
+    assert re.findall(r"^- (\w+):", docstring, re.MULTILINE) == ["Keys", "Kernel", "Tests"]
+    paths = re.findall(r"`((?:sim|tests)/\S+)`", docstring)
+    assert f"tests/{home}/" in paths and [path for path in paths if not (ROOT / path).exists()] == []
+    assert f"`sim/{home}/`" in (ROOT / "CONTRIBUTING.md").read_text("utf-8")

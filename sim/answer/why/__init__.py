@@ -9,15 +9,6 @@ critical paths of a sample of the harmed requests.
 explanation with these modules.
 None of them infers anything from the name of a service or an instance.
 
-- `groups`: Group the harmed requests by where and how they ended or waited.
-- `event_kinds`: Declare each kind of state change: its text, and its possible causes.
-- `event_log`: Read the faults and the journal of a run as events, and link each state change to its cause.
-- `simulated`: Find the scenario that was simulated, which reading a log needs.
-- `event_selection`: Select the events that a group met, back to their trigger.
-- `event_text`: Word these events.
-- `violations`: The timeline of the first request that violates a rule for its business effects.
-- `chains`: Assemble the causal chain of each large group from its events and the resources that it met.
-
 Every sentence reports a count, a measurement or an entry of the log. `sim.search.causes.why` then tests the chain with
 reruns. `sim.accounting.mechanisms` proposes their changes, but describes no cause, because a rerun cannot show that a
 description is right.

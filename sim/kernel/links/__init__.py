@@ -7,19 +7,4 @@ and losses of its links as a packet. So nothing jumps at the size at which trans
 
 A resource sends its capacity as long as it has a backlog. If that fills a quarter of the buffer, its transfers are
 throttled until it is gone. So small messages take their share of the capacity, without changing a rate each time.
-
-- `resources`: backlogs, waits in buffers, and gauges.
-- `usage`: charge bytes to their owners.
-- `timers`: the next event of each transfer.
-- `sharing`: max-min fair rates.
-- `transfers`: the path, window and progress of a transfer.
-- `windows`: the congestion windows of paths without connections.
-- `messages`: start and end the transfers of packets.
-- `proxies`: the bodies of the messages that proxies forward while they receive them.
-- `buffers`: the backpressure on those bodies.
-- `backlogs`: whether a large message of TCP is sent as packets or as a transfer.
-- `reservations`: the bandwidth of messages on the fast path.
-- `streams`: replication streams, each of which has at most one transfer at a time.
-- `entry`: the entry points of this compilation unit, which a run loads only if it has a bandwidth, or messages beyond
-  the first window.
 """

@@ -4,12 +4,4 @@ A *path* is a linked list of nodes, newest first. Each node says what the reques
 call and message of a followed request points to its newest node. New work starts with the path of whatever caused it,
 and a waiting caller takes over the path of the work that lets it continue. So when a request ends, its path is its
 critical path, and the parts add up to its latency by construction. Nothing here affects the simulation.
-
-- `tables`: the record that holds all this, and the labels of nodes.
-- `nodes`: extend, copy and free paths.
-- `sampling`: decide which requests to follow.
-- `totals`: add finished paths to the totals of their flow.
-- `items`: keep some of them one by one.
-- `calls`, `jobs`: what each trace event does to a path.
-- `entry`: the entry points of this compilation unit.
 """

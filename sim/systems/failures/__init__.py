@@ -1,4 +1,11 @@
-"""Fault injection. Each kind of fault is one file, imported here, that defines its scenario keys and its effect."""
+"""Failures. Each kind of fault is one file, imported here, that defines its scenario keys and its effect.
+
+- Keys: `sim/systems/failures/form.py` has those that all faults share, and `sim/scenario/resolution/faults.py` resolves
+  their times and targets. `sim/systems/failures/stress.py` is a short fault to copy.
+- Kernel: a fault acts through `sim/engine/lifecycle/fault_injection.py` and `sim/engine/control/network_faults.py`,
+  which change the kernel's tables.
+- Tests: `tests/systems/failures/`.
+"""
 
 from sim.systems.failures import (
     clock_drift,  # noqa: F401 (they register faults)

@@ -1,4 +1,11 @@
-"""Service discovery. To add a registry, write one file and add it to the first import here."""
+"""Registries, for service discovery. To add one, write one file or folder and add it to the first import here.
+
+- Keys: each registry declares its settings, `sim/systems/registries/form.py` reads them, and
+  `sim/scenario/resolution/discovery.py` decides which registry lists a service.
+- Kernel: a registry's daemons run in Python (`sim/engine/daemons.py`). `sim/engine/control/views.py` hands each
+  client's list of instances to `sim/kernel/rpc/channels.py`.
+- Tests: `tests/systems/registries/`, and `tests/validation/real/` against the real programs.
+"""
 
 from sim.core.parameters import setting
 from sim.systems.base import REGISTRIES, STORES, RegistryScope

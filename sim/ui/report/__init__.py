@@ -1,4 +1,7 @@
-"""Present results as terminal tables, HTML, plots and JSON."""
+"""Present results as terminal tables, HTML, plots and JSON.
+
+`commands` has the output of each command. `plots`, `notebook` and `plain_text` show result objects in Python.
+"""
 
 from sim.ui.report.commands.comparison import comparison_html, print_comparison
 from sim.ui.report.commands.document import comparison_document, document

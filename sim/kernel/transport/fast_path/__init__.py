@@ -8,13 +8,5 @@ Before anything disturbs a plan, it is *expanded*: the packets that would exist 
 would be, and the packet model goes on from there. The disturbances are a change of the network, a crash of either end,
 a timer or the closing of the connection, and a later message that has to share the window.
 
-- `routes`: whether a route is healthy, and how long a packet takes on it.
-- `timing`: the times of the packets of a message.
-- `sending`: plan a message, or leave it to the packet model.
-- `arrival`: deliver a planned message. This is part of the kernel's own compilation unit.
-- `waits`: what the critical paths learn about a plan.
-- `expansion`: turn plans into packets.
-- `handshakes`: the same for the packets that open a connection.
-
 `sim.kernel.links.reservations` adds the bandwidths of a path to a plan.
 """
