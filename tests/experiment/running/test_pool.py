@@ -167,7 +167,8 @@ def test_ctrl_c_ends_the_workers_at_once() -> None:
 @pytest.mark.slow
 def test_workers_end_when_their_parent_is_killed(tmp_path: Path) -> None:
     files = [str(tmp_path / name) for name in "ab"]
-    code = f"from tests.experiment.running.test_pool import run_jobs, touch_and_wait\nrun_jobs(touch_and_wait, {files}, 2)\n"
+    code = "from tests.experiment.running.test_pool import run_jobs, touch_and_wait\n"
+    code += f"run_jobs(touch_and_wait, {files}, 2)\n"
     process = subprocess.Popen([sys.executable, "-c", code], stderr=subprocess.DEVNULL, start_new_session=True)
     deadline = time.monotonic() + 60
     while len(list(tmp_path.iterdir())) < 2 and time.monotonic() < deadline:
