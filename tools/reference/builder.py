@@ -68,7 +68,7 @@ def _module(summary: str, imports: str, body: str, types: Types) -> str:
     names = {node.id for node in ast.walk(ast.parse(body)) if isinstance(node, ast.Name)}
     used = sorted(names & set(re.findall(r"^(?:class )?(\w+)", types.module(), re.MULTILINE)))
     return (
-        f'{MARK}"""{summary}"""\n\nfrom __future__ import annotations\n\n'
+        f'{MARK}"""{summary}"""\n\n'
         "from collections.abc import Mapping, Sequence\nfrom pathlib import Path\n"
         f"from typing import TYPE_CHECKING, Any, Literal, cast\n{imports}\n\n"
         f"if TYPE_CHECKING:\n    from sim.scenario.builder.types import {', '.join(used)}\n\n\n{body}"

@@ -5,7 +5,6 @@ an exception as a location and a text. Each enclosing form prefixes the location
 of its errors.
 """
 
-# No `from __future__ import annotations`: pydantic would parse the annotations of a base class for each subclass.
 import difflib
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager

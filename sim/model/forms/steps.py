@@ -4,7 +4,6 @@ Each kind of step subclasses StepForm in its own file, which registers it. The k
 form.
 """
 
-# No `from __future__ import annotations`: pydantic would parse the annotations of a base class for each subclass.
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
 from typing import Annotated, Any, ClassVar, Protocol

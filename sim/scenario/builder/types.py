@@ -4316,7 +4316,7 @@ StaticPatch: TypeAlias = "StaticPatchDict"
 StaticPatchDict = TypedDict("StaticPatchDict", {
     "ignore_empty": "bool | str | None",
 }, total=False)
-Step: TypeAlias = "BuiltStep | ChooseForm | CpuForm | IoForm | CallFormMapping | ParallelForm | CachedForm | CrashStepForm | CoroutineForm | PurgeForm | ReadModelForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | PublishFormMapping | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
+Step: TypeAlias = "BuiltStep | CpuForm | IoForm | CallFormMapping | ChooseForm | ParallelForm | CachedForm | CrashStepForm | DiskStepForm | FailForm | GuardForm | LockForm | MutexForm | CoroutineForm | PublishFormMapping | PurgeForm | ReadModelForm | RepeatForm | SendForm | SelectForm | SagaForm | TwoPhaseCommitForm | EffectForm | UndoForm | OutboxForm | RelayForm | TransactionForm | IdempotentForm | ScatterForm | BroadcastForm"
 Stick: TypeAlias = "Literal['none'] | Literal['cookie', 'haproxy'] | str | StickDict | UserCode"
 StickCookieDict = TypedDict("StickCookieDict", {
     "expire": "Literal['none'] | Duration",

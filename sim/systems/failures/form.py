@@ -4,7 +4,6 @@ A kind of fault is a dataclass decorated with `@fault`; its fields declared with
 keys. A kind that needs custom parsing subclasses a form instead, in which the key that names the kind is a field.
 """
 
-# No `from __future__ import annotations`: pydantic would parse the annotations of a base class for each subclass.
 import sys
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence

@@ -2,8 +2,6 @@
 
 # ruff: noqa: N805, RUF012 — hooks are compiled functions, not methods; declarations are read, never changed
 
-from __future__ import annotations
-
 from sim.core.distributions import Parameter
 from sim.model.balancing import Policy, register, uniform
 from sim.model.filters import SEND, SHED, Filter, refuse

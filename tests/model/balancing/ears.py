@@ -2,8 +2,6 @@
 
 # ruff: noqa: N805, RUF012 — hooks are compiled functions, not methods; declarations are read, never changed
 
-from __future__ import annotations
-
 from sim.model.balancing import Policy, register
 
 FIELDS = "what", "now", "started", "endpoint", "known", "present", "waiting", "service_s", "latency_s"

@@ -2,8 +2,6 @@
 
 # ruff: noqa: N805, RUF012 — hooks are compiled functions, not methods; declarations are read, never changed
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path

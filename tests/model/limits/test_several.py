@@ -2,8 +2,6 @@
 
 # ruff: noqa: N805, RUF012
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

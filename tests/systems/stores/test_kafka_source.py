@@ -3,8 +3,6 @@
 # The mutants run some examples with smaller arguments than the defaults.
 # ruff: noqa: PT028
 
-from __future__ import annotations
-
 import numpy as np
 import pytest
 

@@ -6,8 +6,6 @@ Chunk sizes and hit ratios are validated against real servers in `tests/validati
 # The mutants run some examples with smaller arguments than the defaults.
 # ruff: noqa: PT028
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
