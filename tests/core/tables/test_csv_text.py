@@ -33,4 +33,4 @@ def test_numbers_and_other_text_are_unchanged() -> None:
 def test_only_writers_that_escape_text_write_csv() -> None:
     writer = re.compile(rb"\.to_csv\(|csv\.writer\(|DictWriter\(|write_csv\(")
     found = {path.name for path in Path(sim.__file__).parent.rglob("*.py") if writer.search(path.read_bytes())}
-    assert found == {"tables/csv_text.py", "class_results.py"}
+    assert found == {"csv_text.py", "class_results.py"}

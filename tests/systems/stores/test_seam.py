@@ -2,6 +2,7 @@
 
 import json
 import sys
+from annotationlib import Format, get_annotations
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -139,7 +140,7 @@ def test_stores_and_registries_share_only_their_base() -> None:
 
 @pytest.mark.parametrize("role", roles.ROLE_FLAGS)
 def test_each_built_in_system_provides_the_members_of_its_roles(role: type) -> None:
-    members = [name for name in (*vars(role), *vars(role).get("__annotations__", ())) if not name.startswith("_")]
+    members = [name for name in (*vars(role), *get_annotations(role, format=Format.STRING)) if not name.startswith("_")]
     kinds = [kind for kind in (REGISTRIES | STORES).values() if kind.__module__.startswith("sim.")]
     with_role = [kind for kind in kinds if kind.has_role(role)]
     assert members and with_role
