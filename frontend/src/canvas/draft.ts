@@ -393,10 +393,18 @@ export class Draft {
     if (!this.#isUnread && this.version.text === text && this.version.newId === newId) return;
     const found = await this.#draw({}, "");
     this.#isUnread = typeof found === "string";
-    this.version =
+    this.#replaceVersion(
       typeof found === "string"
         ? { ...this.#edited.now, content: this.version.content, problems: [{ line: null, text: found }] }
-        : found;
+        : found,
+    );
+  }
+
+  // For changes that were no gestures. After Undo or a reload, the wanted sliders already belong to the new text.
+  #replaceVersion(version: Version) {
+    const released = this.#simulated.wanted ? [] : this.#simulated.releaseSliders(this.version, version);
+    if (released.length) this.say(`The text now sets ${released.join(" and ")}, which replaces the slider.`, false);
+    this.version = version;
     this.#readings++;
     this.#designs.clear();
   }
@@ -454,14 +462,14 @@ export class Draft {
     if (reply.file!.id !== simulated.opened.file?.id || reply.text !== simulated.opened.text) {
       simulated.opened = { ...reply, newId: 0 };
       if (!this.#source.isEdited()) [simulated.running, this.#variant] = [simulated.opened, this.page.state.variant];
-      if (this.isModified)
-        this.#isUnread = true; // an included file may have changed
-      else if (!this.#edited.now.newId) this.version = simulated.opened;
-      this.#readings++;
+      this.#isUnread = this.isModified; // an included file may have changed
     }
+    const isFollowing = !this.isModified && !this.#edited.now.newId;
     // An invalid file is merged only on Save, since another editor may still be writing it.
     if (!reply.is_outdated || !this.#edited.onDisk.path)
       this.#follow(reply.on_disk ?? { path: reply.file!.id, text: reply.text, stamp: "" });
+    else if (this.isModified) this.say("The file on disk is now invalid. Save merges it with your edits first.");
+    if (isFollowing && this.text === simulated.opened.text) this.#replaceVersion(simulated.opened);
   }
 
   #follow(onDisk: FileVersion) {

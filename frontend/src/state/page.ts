@@ -108,7 +108,7 @@ export class Page {
   #lastState: State | null = null; // the state of `last`
   #adopted: Comparison | null = null; // what remains after saving
   #undone: UndoStep[] = []; // what could be redone before the last step was recorded
-  #played = "FILE"; // the argument of `dsim play`
+  #played = "FILE"; // the arguments of `dsim play`
   #runs = 0; // number of runs made to reach a conclusive comparison
   #openings = 0; // only the reply to the latest one counts
   #wasGone = false;
@@ -156,7 +156,7 @@ export class Page {
     if (this.trace) this.closeTrace(); // that request belongs to the old file
     this.info = info;
     const known = (variant: string) => info.variants.includes(variant);
-    if (info.can.save) this.#played = info.path;
+    if (info.can.save) this.#played = location.port ? `${info.path} --port ${location.port}` : info.path;
     if (this.#adopted && known(this.#adopted.state.variant))
       [this.state, this.reference] = [this.#adopted.state, this.#adopted.reference];
     else if (!known(this.state?.variant)) this.state = ownState(info.baseline);

@@ -118,8 +118,10 @@ class Draft:
     def with_designs(self, designs: Mapping[str, Design]) -> Draft:
         """Return the draft in which these variants have these documents, and the others stay. What all of them
         get is written into the file's shared part. Raises: DsimError."""
-        is_for_all = len(designs) == len(self.patches)
-        draft = self._matching(dict([next(iter(designs.items()))]), shared=True) if is_for_all else self
+        draft = self
+        if len(designs) == len(self.patches):
+            for variant, wanted in designs.items():  # the first that inherits a value changes it for the others
+                draft = draft._matching({variant: wanted}, shared=True)
         return draft._matching(designs, shared=False)
 
     def with_file_edits(self, of_file: Sequence[Edit]) -> Draft:

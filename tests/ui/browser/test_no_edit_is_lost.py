@@ -193,7 +193,7 @@ def test_text_typed_during_a_restart_is_saved(page: TwoEditors) -> None:
     page.stop_server()
     page.type(*MORE)
     page.save()
-    assert "Saved" not in page.banner and page.tab.evaluate("page.notices.get('gone')").endswith("mine.yaml")
+    assert "Saved" not in page.banner and "mine.yaml --port " in page.tab.evaluate("page.notices.get('gone')")
     page.start_server()
     assert page.banner == ""
     wait_until(page.tab, "page.info.file.text.includes('instances: 8')")
@@ -225,6 +225,21 @@ def test_sliders_of_an_earlier_visit_are_not_written(page: TwoEditors) -> None:
     page.type(*MORE)
     page.save()
     assert page.on_disk == SHOP.replace(*MORE)
+
+
+@pytest.mark.parametrize("has_draft", [False, True])
+@pytest.mark.parametrize("is_outside", [False, True])
+def test_a_slider_does_not_overwrite_a_later_edit(page: TwoEditors, has_draft: bool, is_outside: bool) -> None:
+    if has_draft:
+        page.type(*LONGER)
+    wait_for_runs(page.tab, 1)
+    page.text()
+    page.tab.evaluate("page.change('slider', ({ set }) => (set['services.api.instances'] = '2'))")
+    (page.edit_outside if is_outside else page.type)(*MORE)
+    page.pause()
+    assert "replaces the slider" in page.banner
+    page.save()
+    assert page.on_disk == (BOTH if has_draft else SHOP.replace(*MORE))
 
 
 def test_undo_after_a_reload_keeps_the_drawing(page: TwoEditors) -> None:

@@ -3,7 +3,7 @@
 import type { DraftVersion, State } from "../../data/protocol";
 import type { LiveSource } from "../../data/source";
 import type { Comparison, Page } from "../../state/page";
-import { equal, LAYOUT } from "../model/tree";
+import { differences, equal, LAYOUT } from "../model/tree";
 
 /** A text as the simulator has read it. `newId` is that of its `Snapshot`. */
 export type Version = DraftVersion & { newId: number };
@@ -11,6 +11,9 @@ export type Version = DraftVersion & { newId: number };
 export const UNREACHABLE = "The simulator cannot be reached.";
 
 const simulated = ({ content, newId }: Version) => [newId, content?.variants, { ...content?.common, [LAYOUT]: null }];
+
+const hidesAny = (key: string, others: string[]) =>
+  others.some((other) => `${key}.`.startsWith(`${other}.`) || other.startsWith(`${key}.`));
 
 export class SimulatedText {
   /** The last valid version of the file, which the simulator has without being sent it. */
@@ -38,6 +41,20 @@ export class SimulatedText {
 
   isRunning(version: Version) {
     return version === this.running || equal(simulated(version), simulated(this.running));
+  }
+
+  /** Reset the sliders whose settings differ between two versions, since they would hide that edit, and Save would
+   * overwrite it. Return their keys. */
+  releaseSliders(old: Version, version: Version) {
+    const designs = new Map(old.content?.variants);
+    const changed = (version.content?.variants ?? []).flatMap(([name, design]) =>
+      differences(designs.get(name) ?? design, design).map(({ path }) => path.join(".")),
+    );
+    const { state, reference } = this.comparison;
+    const released = Object.keys(state.set).filter((key) => hidesAny(key, changed));
+    const set = Object.fromEntries(Object.entries(state.set).filter(([key]) => !released.includes(key)));
+    if (released.length) this.wanted = { state: { ...state, set }, reference };
+    return released;
   }
 
   /** Simulate a version, unless it is invalid or changes no result. Resolve to an error, or "". */
@@ -74,9 +91,7 @@ export class SimulatedText {
   // Sliders and injected faults stay, unless they would hide an edit or refer to something that is gone.
   async #remaining(shown: State, isReplaced: boolean) {
     const changed = this.changedKeys.splice(0);
-    const isHiding = (key: string) =>
-      changed.some((other) => `${key}.`.startsWith(`${other}.`) || other.startsWith(`${key}.`));
-    const set = Object.entries(shown.set).filter(([key]) => !isHiding(key));
+    const set = Object.entries(shown.set).filter(([key]) => !hidesAny(key, changed));
     const state = { ...shown, set: Object.fromEntries(set) };
     if (this.isKeeping && changed.length) return { ...state, set: {}, acts: [] };
     const needsCheck = set.length || state.acts.length || Object.keys(state.sliders ?? {}).length;

@@ -102,7 +102,9 @@ def control_for_range(scenario: Scenario, variant: str, range_: KeyRange, why: W
     values, at = _insert_own_value(range_, own)
     is_slider = bool(range_.numbers) and len(values) >= MIN_SLIDER_POSITIONS and why != "variants"
     if key == LOAD:  # any load runs
-        values, at = _without_duplicates(scenario.resolve(variant), values, at)
+        # A position replaces the file's own load, so its label starts from the traffic without that.
+        unscaled = (scenario if own == DEFAULTS[LOAD] else scenario.changed({LOAD: DEFAULTS[LOAD]})).resolve(variant)
+        values, at = _without_duplicates(unscaled, values, at)
     elif is_slider:
         first, last = _last_valid_index(runs, values[at::-1]), _last_valid_index(runs, values[at:])
         values, at = values[at - first : at + last + 1], first
@@ -115,7 +117,7 @@ def control_for_range(scenario: Scenario, variant: str, range_: KeyRange, why: W
         or not (key == LOAD or runs.changes_model(values[0]) or runs.changes_model(values[-1]))
     ):
         return None
-    labels = _load_labels(scenario.resolve(variant), values) if key == LOAD else value_labels(key, values)
+    labels = _load_labels(unscaled, values) if key == LOAD else value_labels(key, values)
     return {
         "key": key,
         "label": label or (_load_label(scenario.resolve(variant)) if key == LOAD else key_display_label(key)),

@@ -166,6 +166,8 @@ def draw(scenario: Scenario, file: LinkContent | None, variant: str, gesture: Ge
     described = _describe(draft) | checked
     if names := [name for name in draft.patches if name in left_out] if left_out else []:
         described["remark"] = f"This does not apply to {listed(names)}, so only the other variants were changed."
+    elif not rest.shared and any(path[0] == "failures" for path, _, _ in rest.edits) and len(draft.patches) > 1:
+        described["remark"] = f"This changed the faults of {variant} alone, so the variants now meet different faults."
     if checked["problems"] and "content" in described:
         designs = dict(described["content"]["variants"])
         if picture := unfinished_picture(designs.get(variant) or next(iter(designs.values()), {})):

@@ -5,7 +5,7 @@ operator.methodcaller = lambda name, /, *args, **kwargs: lambda target: getattr(
 sys.path.append("/app")
 from sim.core.startup import enable_garbage_collector, prepare_for_imports
 prepare_for_imports()
-from sim.ui._site.worker import SiteWorker
+from sim.ui.site.worker import SiteWorker
 enable_garbage_collector()
 lambda send, runs_code: SiteWorker(lambda number, reply: send(number, reply + chr(0xA0)), runs_code=runs_code).receive
 `;async function a(e,t,r="application/octet-stream"){let s=await e.read(t),i=t.endsWith(".bin")?s.body?.pipeThrough(new DecompressionStream("gzip")):s.body;return new Response(i,{headers:{"Content-Type":r}})}function h({FS:e},t){let r=t.indexOf(10)+1,s=JSON.parse(new TextDecoder().decode(t.subarray(0,r)));for(let i of new Set(s.map(([n])=>n.replace(/[^/]*$/,""))))e.mkdirTree(`/app/${i}`);for(let[i,n]of s)e.writeFile(`/app/${i}`,t.subarray(r,r+=n),{canOwn:!0})}async function x(e,t){let r=a(e,"packages.bin").then(o=>o.arrayBuffer()),[{loadPyodide:s},i,n,l,m]=await Promise.all([e.module("pyodide.js"),e.module("pyodide.asm.js"),a(e,"pyodide-lock.json").then(o=>o.json()),a(e,"interpreter.bin","application/wasm"),a(e,"library.bin")]),f={"pyodide.asm.wasm":l,"python_stdlib.zip":m};self.fetch=async o=>f[String(o).slice(g.length)]??Response.error();let d=await s({indexURL:g,createPyodideModule:i.default,lockFileContents:n,env:{DSIM_STORE:"off",PYTHONHASHSEED:"0"},...t});return h(d,new Uint8Array(await r)),Object.assign(self,{pyodide:d}),d.runPython(b)}function u(e,t,r){let s=(...[n,l])=>e.postMessage([n,l.trimEnd()]),i=x(t,r?{stdout(){}}:{}).then(n=>n(s,r));e.onmessage=async({data:n})=>(await i)(...n),addEventListener("unhandledrejection",({reason:n})=>s(-1,String(n).trim().split(`

@@ -152,12 +152,14 @@ def _inner_link(name: str, title: str, directions: Sequence[Direction], width: f
 
 def _lanes(columns: Sequence[Column], directions: Sequence[Direction], top: float) -> Iterator[Part]:
     """Yield the links between the columns, the shortest in the highest lane. A machine without a zone is near all
-    others, which is not worth a lane."""
+    others, and shares the links of its peers' zone. Neither is worth a lane."""
+    unzoned = {site for column in columns if DEFAULT_ZONE in column.sites for site in column.sites}
+    of_zones = {gauge for one in directions if unzoned.isdisjoint(one[:2]) for gauge in one.resources}
     column_of = {site: number for number, column in enumerate(columns) for site in column.sites}
     by_ends: dict[tuple[int, int], list[Direction]] = {}
     for one in (one for one in directions if one.sender in column_of and one.receiver in column_of):
         left, right = sorted((column_of[one.sender], column_of[one.receiver]))
-        if left != right and (one.resources or one.is_target or DEFAULT_ZONE not in one[:2]):
+        if left != right and (set(one.resources) - of_zones or one.is_target or unzoned.isdisjoint(one[:2])):
             by_ends.setdefault((left, right), []).append(one)
     ranked = sorted(by_ends, key=lambda ends: _interest(by_ends[ends]))
     shown = sorted(ranked[:MOST_LANE_LINKS], key=lambda ends: (ends[1] - ends[0], ends))

@@ -142,3 +142,14 @@ def test_keys_and_values_have_readable_labels(key: str, value: str, expected: st
 def test_retry_settings_that_differ_only_in_attempts_are_labelled_by_number() -> None:
     values = [f"{{attempts: {count}, server: another}}" for count in (2, 4)]
     assert value_labels("traffic.users.retry", values) == ["2", "4"]
+
+
+@pytest.mark.parametrize("arrivals, unit", [("poisson(50/s)", "/s"), ("{closed: {users: 50, think: 1s}}", "")])
+@pytest.mark.parametrize("load, shown", [("100%", 50), ("80%", 40), ("120%", 60)])
+def test_the_load_of_the_file_counts_once_in_its_slider(arrivals: str, unit: str, load: str, shown: int) -> None:
+    text = (
+        f"services: {{api: {{cpu: 1ms}}}}\ntraffic: {{users: {{to: api, arrivals: {arrivals}}}}}\nrun: {{load: {load}}}"
+    )
+    (slider,) = (knob for knob in variant_controls(load_text(text, "s"), "baseline") if knob["key"] == "run.load")
+    labels = {position["value"]: position["label"] for position in slider["positions"]}
+    assert (labels[load], labels["200%"]) == (f"{shown}{unit}", f"100{unit}")

@@ -93,3 +93,15 @@ def test_a_fault_of_a_part_stays_in_the_variant_that_has_it(shared: bool) -> Non
 def test_a_slider_is_kept_where_it_applies_even_if_the_selected_variant_lacks_it() -> None:
     found = drawn(ONE_HAS_MORE, "plain", overrides=["services.extra.instances=3"])
     assert designs(found)["more"]["services"]["extra"]["instances"] == 3 and found["problems"] == []
+
+
+def test_a_change_of_a_list_is_written_where_the_other_variants_inherit_it() -> None:
+    links = [{"zones": ["a", "c"], "bandwidth": "200Mbps"}, LINK]
+    found = drawn(SHARED + VARIANTS, "nested", edits=[{"path": ["network", "between"], "value": links}])
+    assert "10Mbps" in found["text"].partition("variants:")[0] and "  plain: {}\n" in found["text"]
+
+
+def test_faults_that_change_in_one_variant_alone_are_pointed_out() -> None:
+    text = "failures: {down: {at: 2s, crash: hosts-3}}\n" + ONE_HAS_MORE
+    edits = [{"path": ["nodes", "hosts", "cores"], "value": 2}, {"path": ["failures", "down"]}]
+    assert "faults of more alone" in drawn(text, "more", edits=edits, shared=False)["remark"]

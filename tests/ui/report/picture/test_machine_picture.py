@@ -243,3 +243,16 @@ def test_the_saved_plots_have_each_variants_system(tmp_path):
 def test_an_unknown_view_is_refused():
     with pytest.raises(DsimError, match=r"show: .*nodes"):
         simulate().plot.system(show="nodes")
+
+
+def test_a_machine_without_a_zone_gets_no_copy_of_its_peers_links() -> None:
+    text = """
+nodes: {db: {count: 2, zones: [b]}}
+network: {between: [{zones: [a, b], latency: 3ms, bandwidth: 100Mbps}]}
+services: {api: {zone: a, steps: [{call: index.read}]}}
+stores: {index: {postgres: {nodes: db}}}
+traffic: {users: {to: api, from: {zone: a}, arrivals: poisson(9/s)}}
+"""
+    parts = machine_picture(describe_model(sim.load_text(text, "shop").resolve("baseline"))).parts
+    assert "no zone" in [part.name for part in parts]
+    assert [part.name for part in parts if part.kind == "link"] == ["link a ↔ b"]
