@@ -7,9 +7,9 @@ failed; exit status 1 if one survives.
 import sys
 from collections.abc import Callable
 
-from tests.engine import test_commands as commands
 from tests.engine import test_log as stories
 from tests.engine import test_wal as databases
+from tests.engine.control import test_commands as commands
 from tests.engine.mutation import plant_all
 from tests.engine.test_log_against_raft import CRASHES, by_kernel, by_raft, drawn
 from tests.validation.reference.kernel_mutants import Mutant

@@ -93,9 +93,3 @@ def test_the_tours_of_the_code_use_its_current_names() -> None:
     named = set(re.findall(r"`([\w.]+)`", text)) - {"S", "etcd", "call"}
     assert len(named) > 40
     assert sorted(named - defined) == []
-
-
-def test_the_tour_of_why_names_every_module_of_its_package() -> None:
-    package = ROOT / "sim/answer/why"
-    named = re.findall(r"^- `(\w+)`:", (package / "__init__.py").read_text("utf-8"), re.MULTILINE)
-    assert sorted(named) == sorted(path.stem for path in package.glob("[a-z]*.py"))

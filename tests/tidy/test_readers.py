@@ -39,7 +39,7 @@ def _words(text: str) -> frozenset[str]:
 
 RAW_DATA = {
     "gauges": RawData(
-        _words("gauges gauge_of gauge gauge_estimates column_rows _more_windows"),
+        _words("gauges gauge_of gauge gauge_estimates column_rows _more_windows more_windows"),
         _words("instance node disk link queue workers resource wait"),
         _words("utilization in_system oldest_s"),
     ),

@@ -88,7 +88,7 @@ def bandwidth(account: Account) -> Iterator[Resource]:
 def _links_behind(account: Account, gauges: Collection[str]) -> list[tuple[str, Mapping[str, Any]]]:
     """Return the declared links that have the bandwidth of one of these gauges."""
     links = account.model.network.links.items()
-    rates_bps = {link.bandwidth_bps for pair, link in links if any(name in gauges for name in link.gauges(pair))}
+    rates_bps = {link.bandwidth_bps for pair, link in links if any(name in gauges for name in link.gauge_names(pair))}
     return [one for one in _links_with(account, "bandwidth") if parse_bandwidth(one[1]["bandwidth"]) in rates_bps]
 
 

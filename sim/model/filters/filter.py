@@ -281,7 +281,7 @@ class Filter(HookPlugin):
     _cache_key: ClassVar[Callable[..., Any] | None] = None
     """A hook that runs before `candidates`, and returns a number from 0 on that determines its result, together with
     the server lists and the filter's initial state. `candidates` then runs only if that result is not cached. The hook
-    must not write to `view`; `sim.kernel.rpc.filters._KEEP_ALL` lists its special results."""
+    must not write to `view`; `sim.kernel.rpc.filters.KEEP_ALL` lists its special results."""
     admit_to: ClassVar[Callable[..., Any] | None] = None
     next_attempt: ClassVar[Callable[..., Any] | None] = None
     may_copy: ClassVar[Callable[..., Any] | None] = None

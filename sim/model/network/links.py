@@ -47,7 +47,7 @@ class Link:
     """The two regions whose bandwidth this is, if several pairs of their zones share it. It is then a resource of its
     own, beside that of the pair."""
 
-    def gauges(self, sites: tuple[str, str]) -> list[str]:
+    def gauge_names(self, sites: tuple[str, str]) -> list[str]:
         """Return the names of the gauges that measure this link between two sites: its own, and that of its trunk."""
         return [" → ".join(ends) for ends in (self.shared_as or sites, self.trunk) if ends]
 

@@ -34,7 +34,7 @@ class NetworkPaths:
         links = network.links.values()
         delays = [[link.latency] if link.jitter is None else [link.latency, link.jitter] for link in links]
         self._link_s_per_bit = np.array([1.0 / (link.bandwidth_bps or math.inf) for link in links])
-        self._link_gauges = [link.gauges(pair) for pair, link in network.links.items()]
+        self._link_gauges = [link.gauge_names(pair) for pair, link in network.links.items()]
         self._link_ends = tuple(np.array([self.number[pair[end]] for pair in network.links], int) for end in (0, 1))
         self.per_bit = np.zeros((len(self.all), len(self.all)))
         self.per_bit[self._link_ends] = self._link_s_per_bit

@@ -57,7 +57,7 @@ live.results""",
     "edits": "print(*sim.diff(shop, page.scenario), page.changes)",
     "workers": """import psutil
 
-workers = [child for child in psutil.Process().children() if "page.worker" in str(child.cmdline())]
+workers = [child for child in psutil.Process().children() if "page.running.worker" in str(child.cmdline())]
 print(len(workers), "workers")""",
     "end": 'print(len(psutil.wait_procs(workers, timeout=30)[1]), "left")\npage.terminate()',
 }

@@ -235,7 +235,7 @@ class EtcdServer(Daemon, StateMachine):
         known = self._recent.get(index % _SHARED_ENTRIES)
         if known is not None and known[0] == index:
             _, result, events = known
-            self.store.repeat(data, result, events)
+            self.store.apply_known(data, result, events)
             is_repeated = True
         else:
             result, events = self._execute(index, data)

@@ -167,7 +167,7 @@ class KeyValueStore:
         result: CommandResult = command.apply_to(self)  # a transaction of a process
         return result
 
-    def repeat(self, command: Command, result: CommandResult, events: tuple[KeyEvent, ...]) -> None:
+    def apply_known(self, command: Command, result: CommandResult, events: tuple[KeyEvent, ...]) -> None:
         """Apply a command, given its result and its events at another member. The members then share those objects."""
         self.revision = result.revision
         for event in events:

@@ -81,7 +81,7 @@ def drawn_links(model: Model, found: Explanation) -> list[DrawnLink]:
         if ends[0] == ends[1]:
             continue
         # The last gauge is that of all traffic which shares the link's bandwidth.
-        station = stations.get(link.gauges((sender, receiver))[-1])
+        station = stations.get(link.gauge_names((sender, receiver))[-1])
         busy, full = (station.utilization, station.limits) if station else (0.0, False)
         known = looks.get(ends)
         if known is not None:
