@@ -50,14 +50,14 @@ class PeriodMetrics:
         self.spans = list(spans.values())
         """For each run, the arrival times of the first and the last traced request, in seconds."""
         self._windows = max(
-            sum(len(columns["offered"]) for columns in self._columns("source", [outline.sources[0].name])), 1
+            sum(len(columns["offered"]) for columns in self.columns("source", [outline.sources[0].name])), 1
         )
         self._uses: dict[str, ServiceUsage] = {}
 
     def service_outline(self, name: str) -> ServiceOutline:
         return next(service for service in self.outline.services if service.name == name)
 
-    def _columns(self, kind: str, names: Sequence[str]) -> Iterator[dict[str, np.ndarray]]:
+    def columns(self, kind: str, names: Sequence[str]) -> Iterator[dict[str, np.ndarray]]:
         """Yield the time series columns of the period, for each run and named object."""
         for activity in self._machines.activities:
             for columns in self._machines.columns(activity, kind, names):
@@ -75,7 +75,7 @@ class PeriodMetrics:
 
     def mean_per_window(self, kind: str, names: Sequence[str], column: str) -> float:
         """Return a column's mean per window, summed over the named objects."""
-        return float(sum(np.nansum(columns[column]) for columns in self._columns(kind, names))) / self._windows
+        return float(sum(np.nansum(columns[column]) for columns in self.columns(kind, names))) / self._windows
 
     def rate_per_s(self, kind: str, names: Sequence[str], column: str) -> float:
         return self.mean_per_window(kind, names, column) / self.outline.run.window_s

@@ -121,7 +121,7 @@ class Diagnosis:
         return ranked(self._account) if self._account else []
 
     @cached_property
-    def _on_chain(self) -> list[Candidate]:
+    def chain_resources(self) -> list[Candidate]:
         return on_chain(self._account, self.candidates) if self._account else []
 
     @cached_property
@@ -134,7 +134,7 @@ class Diagnosis:
     @cached_property
     def chains(self) -> Chains:
         assert self._account and self.harm and self.symptom
-        return Chains(self._account, self.harm, self.symptom.sentence, self._on_chain, self.typical)
+        return Chains(self._account, self.harm, self.symptom.sentence, self.chain_resources, self.typical)
 
     @property
     def has_excessive_delay(self) -> bool:
@@ -159,7 +159,7 @@ class Diagnosis:
         may_be_rejected = self.symptom.is_trouble or any(blame.how != "work" for blame in blames)
         return any(
             one.score > least_score and one.score >= least_exposure * one.resource.priority
-            for one in self._on_chain
+            for one in self.chain_resources
             if one.mechanism.role not in ("protection", "condition")
             if may_be_rejected or one.resource.waiting_s or not one.resource.rejections
         )

@@ -75,7 +75,7 @@ class Request:
     _call_numbers: CallNumbers | None = None
 
     def __init__(self, owner: CustomHandlerRunner, task: int, generation: int, calls: dict[str, int]) -> None:
-        columns = owner._columns
+        columns = owner.columns
         self.env: simpy.Environment = owner.env
         self.index: int = columns.task_index[task]
         """Sequence number of the request within its traffic source."""
@@ -117,7 +117,7 @@ class Request:
     @property
     def key(self) -> int:
         """The key that the call carries, such as the `key` of its traffic class."""
-        return int(self._owner._columns.task_key[self._task])
+        return int(self._owner.columns.task_key[self._task])
 
     @property
     def priority(self) -> int:
@@ -166,14 +166,14 @@ class Request:
 
     def call(self, target: str) -> simpy.Event:
         """Call an endpoint. The returned event fires when the call ends; its value is the name of the outcome."""
-        if target not in self._calls and (copies := self._owner.env.tables.model._regional_copies):
+        if target not in self._calls and (copies := self._owner.env.tables.model.regional_copies):
             target = in_region(target, copies, self.cluster.hosts.find_host(self.instance).region)
         if target not in self._calls:
             known = ", ".join(self._calls) or "none"
             raise DsimError(
                 f"request.call: got {target!r}; the endpoint declares under `calls:`: {known}; add it there"
             )
-        pc, columns = self._calls[target], self._owner._columns
+        pc, columns = self._calls[target], self._owner.columns
         edge = columns.step_a[pc]
         if not columns.edge_item[edge]:
             return self._start_kernel_operation(loop.CALL, pc, 0.0)
@@ -287,7 +287,7 @@ class _HandlerProcess(simpy.Process):
     env: Environment
 
     def __init__(self, owner: CustomHandlerRunner, task: int, generation: int) -> None:
-        columns = owner._columns
+        columns = owner.columns
         self._handler, self._subject, calls = owner.handlers[number := columns.step_a[columns.task_pc[task]]]
         self.env, self.callbacks = owner.env, []
         self.request = Request(owner, task, generation, calls)
@@ -360,7 +360,7 @@ class CustomHandlerRunner:
         self.env = env
         self.cluster = cluster
         self.processes: dict[tuple[int, int], _HandlerProcess] = {}
-        self._columns, self._streams = env.tables._columns, dict[int, Random]()
+        self.columns, self._streams = env.tables.columns, dict[int, Random]()
         self.is_users = [isinstance(handler, str) for handler, _ in env.tables.behaviours]
         self.states: dict[tuple[int, int, int], dict[Any, Any]] = {}
         """The handlers' persistent state, by instance and number of crashes."""
@@ -368,7 +368,7 @@ class CustomHandlerRunner:
         self.instances = list(env.tables.instance_row)
         self.handlers = list(self._declared_handlers())
         env.on_signals, env._take_signal = self.read_signals, self._take_signal
-        self._runtime: ProcessRuntime | None = None
+        self.runtime: ProcessRuntime | None = None
         self._contexts: ExitStack | None = None
         has_workload = any(source.has_workload for source in env.tables.model.sources)
         if has_workload or any(isinstance(handler, RunProcess) for handler, _ in env.tables.behaviours):
@@ -377,24 +377,24 @@ class CustomHandlerRunner:
     def runtime_on_demand(self) -> ProcessRuntime:
         from sim.engine.processes.runtime import ProcessRuntime  # asyncio takes long to import
 
-        if self._runtime is None:
-            self._runtime = ProcessRuntime(self.cluster)
+        if self.runtime is None:
+            self.runtime = ProcessRuntime(self.cluster)
             if self._contexts:
-                self._contexts.enter_context(self._runtime.advancing())
-        return self._runtime
+                self._contexts.enter_context(self.runtime.advancing())
+        return self.runtime
 
     @contextmanager
     def advancing(self) -> Iterator[None]:
         """Isolate processes while the simulation runs, including those that a handler creates meanwhile."""
         with ExitStack() as self._contexts:
             self._contexts.callback(setattr, self, "_contexts", None)
-            if self._runtime:
-                self._contexts.enter_context(self._runtime.advancing())
+            if self.runtime:
+                self._contexts.enter_context(self.runtime.advancing())
             yield
 
     @property
     def runs_user_code(self) -> bool:
-        return self._runtime is not None or any(self.is_users)
+        return self.runtime is not None or any(self.is_users)
 
     def close_handlers(self) -> None:
         """Close the handlers that a finished run has left. If the garbage collector did that, their clean-up would
@@ -432,11 +432,11 @@ class CustomHandlerRunner:
     def read_signals(self) -> None:
         """Process the kernel's pending notifications for Python code, such as that a user-written handler starts or
         that one of its operations has ended."""
-        count = self._columns.outbox_length
+        count = self.columns.outbox_length
         signals = self.env.tables.signals[: count[0]].tolist()
         count[0] = 0
         for kind, task, generation, operation, outcome in signals:
-            if self._runtime and self._runtime.take(kind, task, generation, operation, outcome):
+            if self.runtime and self.runtime.take(kind, task, generation, operation, outcome):
                 continue
             if kind in _LOG_SIGNALS:
                 self.cluster.groups.handle_signal(kind, task, generation, operation, outcome)
@@ -461,19 +461,19 @@ class CustomHandlerRunner:
                     process.interrupt(_GONE)
                     if process.request._entered:
                         process.request._entered[1].row = codes.NONE
-        if self._runtime and self._runtime.scheduler.runnable:
-            self.env.call_later(0.0, self._runtime.scheduler.run)
+        if self.runtime and self.runtime.scheduler.runnable:
+            self.env.call_later(0.0, self.runtime.scheduler.run)
 
     def _take_signal(self) -> bool:
         """Resume a handler at once, if the kernel has stopped for that alone. No other event is due then."""
-        columns = self._columns
+        columns = self.columns
         kind = columns.outbox_kind[0]
         if codes.SIGNAL_DONE < kind < codes.SIGNAL_MESSAGE or columns.outbox_length[0] != 1:
             return False
         columns.outbox_length[0] = 0
         self.env.here = self.env._now, -1
         key = task, generation = columns.outbox_task[0], columns.outbox_generation[0]
-        runtime = self._runtime
+        runtime = self.runtime
         if runtime and runtime.take(kind, task, generation, columns.outbox_operation[0], columns.outbox_outcome[0]):
             runtime.scheduler.run()
         elif kind == codes.SIGNAL_START:

@@ -88,7 +88,7 @@ class Environment(simpy.Environment):
         """The arguments of a handler's last `apply_control_action`, which is applied before anything else happens."""
         self._mailbox = np.zeros(10, np.int64).data
         self._mailbox_address = address_in_python(self._mailbox.obj)
-        self._act_and_advance, self._columns = KERNEL.callable(loop.act_and_advance), tables._columns
+        self._act_and_advance, self._columns = KERNEL.callable(loop.act_and_advance), tables.columns
         self._take_signal: Callable[[], bool] = lambda: False
         """Handles the kernel's signal without SimPy's queue of events if it can, and returns whether it has."""
         self._callbacks: list[Any] = []

@@ -159,8 +159,8 @@ class Simulation:
         self._log_final_state()
         if self._paths:
             self._paths.count_unfinished()
-        if self.behaviours._runtime:
-            self.behaviours._runtime.close()
+        if self.behaviours.runtime:
+            self.behaviours.runtime.close()
         if not (self._may_be_inspected or self.cluster.checks):  # summarizing would otherwise raise the peak memory
             self.tables.release_working_memory()
         if self._periods:
@@ -218,9 +218,9 @@ class Simulation:
             periods = self._periods.table(run.windows.start_s, run.end_s, hung)
             run.scopes = scopes + span_scopes(periods, [source.name for source in self.model.sources], plan.spans)
             run._flow_periods = None if is_brief else periods
-        if self.behaviours._runtime:
-            self.behaviours._runtime.network.usage.add_to(run)
-            self.behaviours._runtime.network.reports.add_libraries_to(run)
+        if self.behaviours.runtime:
+            self.behaviours.runtime.network.usage.add_to(run)
+            self.behaviours.runtime.network.reports.add_libraries_to(run)
         if observer.components and len(lengths_s := observer.window_lengths_s):
             blocks = [*observer.components.finish(lengths_s), *self.cluster._lock_meters.finish(lengths_s)]
             run._more_windows = Series(run.windows.start_s, blocks)
@@ -464,7 +464,7 @@ def simulate(
             run = simulation.run()
         finally:
             simulation.tables.release_memory()
-        first_messages = simulation.behaviours._runtime and simulation.behaviours._runtime.network.first_messages
+        first_messages = simulation.behaviours.runtime and simulation.behaviours.runtime.network.first_messages
         has_much_garbage = not runs_user_code and simulation.env.next_sequence_number() > _MANY_CONTROL_EVENTS
         if has_much_garbage:
             simulation.behaviours.close_handlers()

@@ -8,7 +8,7 @@ def bandwidths_bps(model: Model) -> list[float]:
     """Return the bandwidths of all links, network interfaces, calls and clients that have one."""
     policies = [source.policy for source in model.sources]
     policies += [call.policy for service in model.services for call in calls_in(service.steps)]
-    policies += [mirror.policy for policy in policies if policy.mirror for mirror in policy.mirror._parts]
+    policies += [mirror.policy for policy in policies if policy.mirror for mirror in policy.mirror.parts]
     rates_bps = [link.bandwidth_bps for link in model.network.links.values()]
     rates_bps += [node.bandwidth_bps for node in model.nodes]
     rates_bps += [service.bandwidth_bps for service in model.services]

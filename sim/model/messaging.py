@@ -37,7 +37,7 @@ class Consuming(Settings):
         return self.batch.size if self.batch else 1
 
     @property
-    def _retry(self) -> JobRetry | None:
+    def retry_policy(self) -> JobRetry | None:
         """The delayed retries of a failed message, if the broker has them."""
         return None
 
@@ -47,7 +47,7 @@ class Consuming(Settings):
         return 1
 
     @property
-    def _slots(self) -> int:
+    def slots(self) -> int:
         """The number of messages that a consumer can hold for each of `at_once`."""
         return 1
 
@@ -58,8 +58,8 @@ class Consuming(Settings):
 
     def most_runs(self, broker_limit: int) -> int:
         """Return how often the handler runs for a message that always fails."""
-        if self._retry:
-            return self._retry.attempts
+        if self.retry_policy:
+            return self.retry_policy.attempts
         return broker_limit if self.requeues_failures else 1
 
     @property
@@ -143,7 +143,7 @@ class Prefetching(Consuming):
             yield InputProblem(("batch",), "a batch cannot be interrupted; write stop_timeout: none")
 
     @property
-    def _retry(self) -> JobRetry | None:
+    def retry_policy(self) -> JobRetry | None:
         return self.retry
 
     @property
@@ -195,11 +195,11 @@ class Consumption:
     how: Consuming
     shard_of: str = ""
     """The sharded service, if the consumer is a shard. It then has its own backlog, with the messages of its keys."""
-    _share: float = 1.0
+    share: float = 1.0
     """That shard's share of the keys."""
     jobs: tuple[tuple[str, str], ...] = ()
     """The kinds of job that publishers name for this queue, in alphabetical order, each with its endpoint here."""
-    _region: str = ""
+    region: str = ""
     """The region of the broker, if it is a copy that only the service's instances in that region consume."""
     _instances: tuple[str, ...] = ()
     """These instances, including spares."""
@@ -207,10 +207,10 @@ class Consumption:
     def consumers_among(self, instances: Sequence[Instance]) -> list[Instance]:
         """Return those of a service's instances that consume the queue."""
         names = set(self._instances)
-        return [instance for instance in instances if not self._region or instance.name in names]
+        return [instance for instance in instances if not self.region or instance.name in names]
 
     @property
-    def _endpoints(self) -> tuple[str, ...]:
+    def endpoints(self) -> tuple[str, ...]:
         """The endpoint for each kind of job, by its ordinal. The first handles the messages that name none."""
         return self.endpoint, *(endpoint for _, endpoint in self.jobs)
 

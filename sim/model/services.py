@@ -190,7 +190,7 @@ class Service:
     """What it does with a request whose caller has left; None: it stops only if it gets a cancel message."""
     counts_by_region: dict[str, int] = field(default_factory=dict)
     """The initial number of instances in each region, if it is placed by region. Moving pods keep the proportion."""
-    _is_per_region: bool = False
+    is_per_region: bool = False
     """Whether each instance is an independent copy, which only the callers that are nearest to it use."""
     scaled_regions: tuple[str, ...] = field(default=(), kw_only=True)
     """The regions that each have their own autoscaler."""
@@ -287,5 +287,5 @@ def total_prefetch_by_backlog(services: Sequence[Service], with_spare: bool = Fa
             name = one.backlog(service.name)
             count = len(one.consumers_among(service.all_instances if with_spare else service.instances))
             found[name] = int(min(found[name] + one.how.at_once * count, brokers[one.broker].most_at_once(one.queue)))
-            slots[name] = max(slots.get(name, 1), one.how._slots)
+            slots[name] = max(slots.get(name, 1), one.how.slots)
     return Counter({name: count * slots[name] for name, count in found.items()})

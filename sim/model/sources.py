@@ -20,7 +20,7 @@ class Target:
     weight: float
     shard_of: str = ""
     """The sharded service, if the request's key selects among its shards. Their weights may be 0."""
-    _region: str = ""
+    region: str = ""
     """The region whose clients call it, if it is one copy of a store. Its weight includes their share."""
 
 
@@ -83,7 +83,7 @@ class Source:
     long_lived: LongLived | None = None
     over: str | None = None
     """The source whose long-lived connections carry these requests."""
-    _named_keys: tuple[tuple[str, Keys], ...] = ()
+    named_keys: tuple[tuple[str, Keys], ...] = ()
     """The further keys of each request, which steps select with `by`."""
     main_key: str = ""
     """The named key that `keys` repeats, if any."""
@@ -94,18 +94,18 @@ class Source:
     """The drawn fields of each request. A trace may bring others."""
     names_backend: bool = False
     """Whether the scenario says where its long-lived connections end."""
-    _site_suffix: str = ""
+    site_suffix: str = ""
     """If the clients have a `latency` of their own: what follows their zone or region in the names of their sites."""
     from_site: str = ""
     """The zone or vertex that such clients are near to, if any. `zone` is then their own site."""
     slo_period_s: float | None = None
     """The period over which `slo_availability` is judged; None for the measured time."""
-    _groups_per_region: int = RESOLVERS
+    groups_per_region: int = RESOLVERS
     """The number of client groups in each of `regions`."""
 
     @property
     def regions_by_site(self) -> dict[str, str]:
-        return {clients_site(region) + self._site_suffix: region for region, _ in self.regions}
+        return {clients_site(region) + self.site_suffix: region for region, _ in self.regions}
 
     @property
     def has_keys(self) -> bool:
@@ -121,13 +121,13 @@ class Source:
     @property
     def regions_by_copy(self) -> dict[str, str]:
         """The targets that only the clients of one region call, each with that region."""
-        return {target.service: target._region for target in self.targets if target._region}
+        return {target.service: target.region for target in self.targets if target.region}
 
     def target_weights(self, region: str) -> list[float]:
         """Return the weight of each target for the clients of one region."""
         shares = dict(self.regions)
         return [
-            one.weight if not one._region else one.weight / shares[region] if one._region == region else 0.0
+            one.weight if not one.region else one.weight / shares[region] if one.region == region else 0.0
             for one in self.targets
         ]
 
@@ -136,9 +136,9 @@ class Source:
         if not self.regions:
             return (ClientGroup(client_group_names(self.name)[0], self.zone, from_site=self.from_site),)
         return tuple(
-            ClientGroup(name, clients_site(region) + self._site_suffix, region, share / self._groups_per_region)
+            ClientGroup(name, clients_site(region) + self.site_suffix, region, share / self.groups_per_region)
             for region, share in self.regions
-            for name in client_group_names(self.name, region, self._groups_per_region)
+            for name in client_group_names(self.name, region, self.groups_per_region)
         )
 
     @property
@@ -146,4 +146,4 @@ class Source:
         """Share of the clients at each network site; empty if there is no network between them and the service."""
         if not self.regions:
             return {} if self.zone is None else {self.zone: 1.0}
-        return {clients_site(region) + self._site_suffix: share for region, share in self.regions}
+        return {clients_site(region) + self.site_suffix: share for region, share in self.regions}

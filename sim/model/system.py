@@ -145,7 +145,7 @@ class Model:
     """Names of the invariants that are checked during a run, such as `raft` and `linearizable`."""
     billing: Billing = field(default_factory=Billing)
     effects: EffectRules | None = None
-    _regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
+    regional_copies: RegionalCopies = field(default_factory=dict, kw_only=True)
     """The copies that have replaced the stores with `per: region`."""
     public_entries: tuple[str, ...] = field(default=(), kw_only=True)
     """The services that callers in no region find as regional users do: through DNS and a load balancer."""

@@ -142,8 +142,8 @@ MODEL_KINDS |= {
 
 MODEL_FIELDS |= {
     Model: stored_names(
-        "scenario variant title run nodes network services sources faults chaos components directories billing",
-        regional_copies="_regional_copies",
+        "scenario variant title run nodes network services sources faults chaos components directories billing "
+        "regional_copies",
     ),
     RunPlan: RUN_PLAN.attributes,
     Billing: BILLING.attributes,
@@ -157,8 +157,7 @@ MODEL_FIELDS |= {
     # Services
     Service: stored_names(
         "name concurrency instances endpoints log limits replicas spare stoppable slowdown consumes version workers "
-        "accepting standby request_cores bandwidth_bps is_rescheduled",
-        is_per_region="_is_per_region",
+        "accepting standby request_cores bandwidth_bps is_rescheduled is_per_region",
     ),
     Threads: stored_names("workers"),
     Instance: stored_names("name node cores scheduler"),
@@ -166,15 +165,14 @@ MODEL_FIELDS |= {
     Endpoint: stored_names("name steps"),
     ChannelWorkerPool: stored_names("name count steps"),
     ServerConnectionLimits: stored_names("max_connections keep_alive_s max_requests sessions accept_cpu_s"),
-    Consumption: stored_names("broker queue how", region="_region", instances="_instances"),
+    Consumption: stored_names("broker queue how region", instances="_instances"),
     Consuming: stored_names("batch"),
     Consume: stored_names("prefetch"),
     ItemBatch: stored_names("size"),
     # Calls
     CallPolicy: stored_names(
         "balance timeout_s retry transport filters deadline_s mirror by_connection in_transaction bandwidth_bps "
-        "read_timeout_s total_timeout_s",
-        from_region="_from_region",
+        "read_timeout_s total_timeout_s from_region",
     ),
     CostedPolicy: stored_names("server_cpu"),
     BalancerChoice: stored_names("policy params"),
@@ -208,10 +206,8 @@ MODEL_FIELDS |= {
     TransactionSession: stored_names("store"),
     # Traffic. Distributions and arrival processes also have the parameters of the scenario language.
     Source: stored_names(
-        "name arrivals targets zone policy keys slo_latency_s slo_availability regions slo_period_s",
-        named_keys="_named_keys",
-        site_suffix="_site_suffix",
-        groups_per_region="_groups_per_region",
+        "name arrivals targets zone policy keys slo_latency_s slo_availability regions slo_period_s "
+        "named_keys site_suffix groups_per_region",
     ),
     Target: stored_names("service endpoint weight"),
     Steps: stored_names("starts_s rates_per_s"),

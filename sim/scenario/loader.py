@@ -79,7 +79,7 @@ class ScenarioSource:
     readable: frozenset[str] = frozenset()
     """The files that an untrusted text may name nevertheless: the copies in its results folder."""
 
-    def _message(self, finding: Finding) -> str:
+    def message(self, finding: Finding) -> str:
         if self._describe is None or finding.mark.file:
             return finding.mark.message_prefix(self.name) + finding.text
         return self._describe(finding.mark, finding.text)
@@ -271,7 +271,7 @@ class Scenario(HidesInternals):
         in_file = self._validate_tree(without_keys(self.file.document.tree, *FILE_ONLY), values, variant).findings
         if not culprits or set(in_file) & set(judgement.findings):
             advice = "(with the values under unknowns:; --set unknowns=null ignores them)"
-            errors = [self.file._message(finding) for finding in judgement.findings]
+            errors = [self.file.message(finding) for finding in judgement.findings]
             raise ScenarioErrors(errors if culprits else [f"{error} {advice}" for error in errors])
         rest = self.assigned(variant, {entry: corner for entry, corner in values.items() if entry not in culprits})
         return rest._replace(skipped=(*culprits, *rest.skipped))
@@ -378,7 +378,7 @@ def build_scenario(
     document, name, folder = file.document, file.name, file.folder
 
     def as_messages(findings: Iterable[Finding]) -> list[str]:
-        return [file._message(finding) for finding in findings]
+        return [file.message(finding) for finding in findings]
 
     evidence, changes, wrong_evidence = apply_evidence_overrides(document.tree, read_overrides(given))
     patches, problems = read_variants(document.tree)

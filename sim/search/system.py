@@ -209,7 +209,7 @@ class LintedSystem:
         tree, _ = apply_variant(without_keys(whole, *FILE_ONLY), read_variants(whole)[0][self.variant])
         for change in read_overrides(self.scenario.overrides):
             apply_override(tree, *change)
-        tree = with_shard_names(tree, stores_by_copy(self.model._regional_copies))
+        tree = with_shard_names(tree, stores_by_copy(self.model.regional_copies))
         return with_shard_names(tree, {shard: one.name for shard, one in maps_by_shard(self.model).items()})
 
     def value_in_file(self, key: str) -> Any:

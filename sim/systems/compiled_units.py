@@ -56,7 +56,7 @@ def built_in_units() -> dict[str, CompilationUnit]:
 def unit_hashes(units: Mapping[str, CompilationUnit]) -> dict[str, str]:
     """Return the hash of each unit, by name."""
     hasher = UnitHasher()
-    return {name: unit._hash(hasher) for name, unit in units.items()}
+    return {name: unit.hash(hasher) for name, unit in units.items()}
 
 
 def stale_units(hashes: Mapping[str, str], files: Mapping[str, bytes]) -> list[str]:
@@ -95,7 +95,7 @@ def _write_units(folder: Path, names: list[str]) -> None:
     units = built_in_units()
     for name in names:
         hasher = UnitHasher()
-        unit_hash, code = units[name]._hash(hasher), units[name].compile(hasher)
+        unit_hash, code = units[name].hash(hasher), units[name].compile(hasher)
         if not isinstance(code, bytes):
             sys.exit("this version of Numba makes no object files; see sim/core/compiled/internals.py")
         if not hasher.is_complete:

@@ -59,7 +59,7 @@ def recorded_requests(results: Results) -> pd.DataFrame:
     table["ok"] = table["good"] = table.outcome == "ok"
     table["scheduled"], table["long_lived"] = False, table.source.isin(long_lived(results))
     for variant, model in results.models.items():
-        table.loc[(table.variant == variant) & table.source.isin(model._scheduled), "scheduled"] = True
+        table.loc[(table.variant == variant) & table.source.isin(model.scheduled), "scheduled"] = True
         for source in (source for source in model.sources if source.slo_latency_s):
             is_own = (table.variant == variant) & (table.source == source.name)
             table.loc[is_own & (table.latency_s > source.slo_latency_s), "good"] = False

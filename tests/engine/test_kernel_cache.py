@@ -188,7 +188,7 @@ def wheel_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, compilations: 
     monkeypatch.setattr(prebuilt, "FOLDER", tmp_path / "prebuilt")
     folder, hasher = prebuilt.FOLDER / prebuilt._PLATFORM, UnitHasher()
     folder.mkdir(parents=True)
-    (folder / "small.o").write_bytes(prebuilt.pack(unit()._hash(hasher), unit().compile(hasher)))
+    (folder / "small.o").write_bytes(prebuilt.pack(unit().hash(hasher), unit().compile(hasher)))
     compilations.clear()
     return folder
 

@@ -110,7 +110,7 @@ def load(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Loader:
 def unit_hash(variables: dict[str, Any]) -> str:
     unit = CompilationUnit("small")
     unit.entry(i8, i8)(variables["entry"])
-    found = unit._hash(UnitHasher())
+    found = unit.hash(UnitHasher())
     del declared[variables["entry"]]
     return found
 

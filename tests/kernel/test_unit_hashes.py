@@ -77,7 +77,7 @@ def hash_before_changes() -> None:
 @pytest.mark.slow
 def test_the_hash_reaches_the_functions_that_the_compiler_does() -> None:
     for name, unit in units().items():
-        unit._hash(hasher := UnitHasher())
+        unit.hash(hasher := UnitHasher())
         assert hasher.is_complete, f"{name} reads a value that cannot be hashed"
         assert hasher.functions.keys() == compiled_functions(name), name
 
@@ -91,7 +91,7 @@ def test_only_intrinsics_are_hashed_without_their_code() -> None:
 def test_a_real_compilation_visits_the_same_functions(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(compiler, "_compiled_versions", dict(compiler.INTRINSICS))
     unit = units()["policy-weighted_round_robin-WeightedRoundRobin"]
-    unit._hash(hasher := UnitHasher())
+    unit.hash(hasher := UnitHasher())
     unit.compile(hasher)
     assert {*compiler._compiled_versions, *unit._entries} == {*hasher.functions, *compiler.INTRINSICS}
 
@@ -110,7 +110,7 @@ def values_read_by(function: FunctionType) -> Iterator[tuple[object, str]]:
 def test_every_value_that_any_function_reads_is_in_its_hash() -> None:
     hasher, checked = UnitHasher(), 0
     for unit in units().values():
-        unit._hash(hasher)
+        unit.hash(hasher)
     for function, original in list(hasher.functions.items()):
         for owner, name in values_read_by(function) if not is_intrinsic(function) else ():
             del hasher.functions[function]
@@ -246,6 +246,6 @@ def test_the_kernel_names_the_modules_of_its_entry_points() -> None:
 
 @pytest.mark.slow
 def test_the_hash_of_the_kernel_does_not_depend_on_imports() -> None:
-    program = "from sim.core.compiled import jit; print(jit.KERNEL._hash(jit.UnitHasher()))"
+    program = "from sim.core.compiled import jit; print(jit.KERNEL.hash(jit.UnitHasher()))"
     printed = subprocess.check_output([sys.executable, "-c", program], cwd=jit.PACKAGE.parent, text=True)
     assert printed.strip() == original_hashes()["kernel"]

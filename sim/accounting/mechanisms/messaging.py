@@ -59,7 +59,7 @@ def subscriptions(account: Account) -> Iterator[_Subscription]:
         for one in service.consumes:
             if ("queue", one.backlog(name)) in account.runs[0].scope_of:
                 topic = getattr(account.form.stores.get(one.broker), "topics", {}).get(one.queue)
-                written = f"{group_of(account.tree, one.broker) if one._region else one.broker}.{one.queue}"
+                written = f"{group_of(account.tree, one.broker) if one.region else one.broker}.{one.queue}"
                 queue, instances = Endpoint(one.broker, one.queue), len(one.consumers_among(service.instances))
                 yield _Subscription(name, queue, one.backlog(name), one.how, topic, written, instances)
 
@@ -147,11 +147,11 @@ def _dead_lettering(account: Account, one: _Subscription, queue: Any) -> Relaxat
 
 def _attempt_limit(account: Account, one: _Subscription) -> Iterator[Resource]:
     """Yield the attempts of a consumer's retry policy, if it has given up on messages."""
-    dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs) if one.settings._retry else 0.0
+    dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs) if one.settings.retry_policy else 0.0
     if dropped:
         options = [
             Relaxation(f"{count:,} attempts for each message of {one.queue}", one.change(**{"retry.attempts": count}))
-            for count in (factor * one.settings._retry.attempts for factor in (2, 8))
+            for count in (factor * one.settings.retry_policy.attempts for factor in (2, 8))
         ]
         priority = (SOURCE_OF_LOAD + POSSIBLE) * account.significance(dropped)
         yield MeasuredResource((one.service,), options, priority, f"attempts for {one.backlog}", rejections=dropped)
@@ -189,7 +189,7 @@ def redeliveries(account: Account) -> Iterator[Resource]:
             changes = one.change(max_poll_interval=ascii_duration(20 * poll_s))
             options.append(Relaxation("a longer max_poll_interval", changes))
         steps = walk_steps(account.services[one.service].steps)
-        if not one.settings._retry and any(isinstance(step, Fail | Crash) for step in steps):
+        if not one.settings.retry_policy and any(isinstance(step, Fail | Crash) for step in steps):
             options.append(_dead_lettering(account, one, queue))
         share = min(5 * again / max(account.outcomes(one.service, "ok"), 1.0), 1.0)
         for relaxation in options:
@@ -204,7 +204,7 @@ def redeliveries(account: Account) -> Iterator[Resource]:
 
 @mechanism("no backoff in consumers")
 def _impatient_consumers(account: Account) -> Iterator[Resource]:
-    for one in (one for one in subscriptions(account) if not one.settings._retry):
+    for one in (one for one in subscriptions(account) if not one.settings.retry_policy):
         dropped = fmean(dropped_by_queue(run)[one.backlog] for run in account.runs)
         own = account._edges_from(one.service)
         edges = [edge for edge in own if (one.service, edge.to.service) not in account.outline.dispensable]

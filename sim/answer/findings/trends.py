@@ -72,13 +72,13 @@ class NoRecovery:
     """The class that the sentence is about, if a share of all traffic would blend it with others."""
     _after_fault_s: float = field(default=0.0, kw_only=True)
     """The shortest time from the end of the last fault to the end of a run; 0 if no fault has ended."""
-    _state: FinalState = field(default=NOT_RECOVERED, kw_only=True)
+    state: FinalState = field(default=NOT_RECOVERED, kw_only=True)
 
     @property
     def no_recovery_clause(self) -> str:
         if self.runs == self.of:
-            return f"It {self._state.singular}{' within the run' if self._state == NOT_RECOVERED else ''}"
-        return f"In {self.runs} of {self.of} runs it {self._state.singular}"
+            return f"It {self.state.singular}{' within the run' if self.state == NOT_RECOVERED else ''}"
+        return f"In {self.runs} of {self.of} runs it {self.state.singular}"
 
     @property
     def aftermath_text(self) -> str:
@@ -94,7 +94,7 @@ class NoRecovery:
     def sentence(self) -> str:
         """Return `In 7 of 12 runs it does not recover: from 61 s on only 0.3 % succeed`."""
         clause = self.no_recovery_clause
-        if self._after_fault_s and self.runs == self.of and self._state == NOT_RECOVERED:
+        if self._after_fault_s and self.runs == self.of and self.state == NOT_RECOVERED:
             clause += f", which ends {format_quantity(self._after_fault_s, 'time', 2)} after the last incident"
         return f"{clause}: {self.aftermath_text}"
 
@@ -138,7 +138,7 @@ def summarize_collapses(runs: Sequence[Run], outline: Outline) -> NoRecovery | N
         *(len(found.runs), len(runs), first.since_s, share, replications, first.source, is_late, window_s),
         _worst_class=None if first.source else _worst_class(found.runs, found.since_s),
         _after_fault_s=max(runs[0].duration_s - max(repairs_s), 0.0) if repairs_s else 0.0,
-        _state=NOT_RECOVERED if first.follows_incident else _state_without_incident(found.runs),
+        state=NOT_RECOVERED if first.follows_incident else _state_without_incident(found.runs),
     )
 
 

@@ -94,7 +94,7 @@ class CompilationUnit:
         the unit's hash, and the entry points are then compiled like hooks, not like kernel functions."""
         self.name = name
         self._source = source
-        self._modules: tuple[str, ...] = ()
+        self.modules: tuple[str, ...] = ()
         self._entries: dict[Callable[..., Any], KernelSignature] = {}
         self._addresses: dict[Callable[..., Any], int] = {}
         self._callables: dict[Callable[..., Any], Callable[..., Any]] = {}
@@ -117,14 +117,14 @@ class CompilationUnit:
     @property
     def path(self) -> Path:
         """Path of the cached object file."""
-        return self._cache_path(self._hash(UnitHasher()))
+        return self._cache_path(self.hash(UnitHasher()))
 
     @property
     def needs_compiling(self) -> bool:
         """Whether using this unit would start the compiler."""
         if INTERPRETED or wasm.IN_BROWSER or self._addresses:
             return False
-        self._found_code = self._stored_code(self._hash(UnitHasher()))
+        self._found_code = self._stored_code(self.hash(UnitHasher()))
         return not self._found_code
 
     def address(self, function: Callable[..., Any]) -> int:
@@ -162,7 +162,7 @@ class CompilationUnit:
     def _machine_code(self) -> bytes | list[int]:
         """Return the unit's object file: prebuilt, cached or newly compiled. See `compile` for the other result."""
         hasher = UnitHasher()
-        unit_hash = self._hash(hasher)
+        unit_hash = self.hash(hasher)
         if stored := self._stored_code(unit_hash):
             return stored
         self.before_compiling()
@@ -183,13 +183,13 @@ class CompilationUnit:
         compiler.forget_changed_functions(hasher.functions)
         return compiler.compile_entries(self._entries_by_symbol())
 
-    def _hash(self, hasher: UnitHasher) -> str:
+    def hash(self, hasher: UnitHasher) -> str:
         """Return the hash of all that is compiled into this unit. It does not depend on the machine."""
         return hasher.hash_entries(self._entries_by_symbol(), self._source)
 
     def _entries_by_symbol(self) -> dict[str, tuple[Callable[..., Any], KernelSignature]]:
         """Return all entry points, sorted so that the order of imports does not affect the machine code."""
-        for module in self._modules:
+        for module in self.modules:
             import_module(module)
         self._entries = dict(sorted(self._entries.items(), key=lambda entry: entry[0].__name__))
         return {self._symbol(function): (function, signature) for function, signature in self._entries.items()}
@@ -209,7 +209,7 @@ class CompilationUnit:
 
 KERNEL = CompilationUnit("kernel")
 """The compilation unit with the entry points of the simulation kernel, which every simulation needs."""
-KERNEL._modules = _KERNEL_MODULES
+KERNEL.modules = _KERNEL_MODULES
 
 
 def _load_object_file(code: bytes, names: Any) -> list[int]:

@@ -61,7 +61,7 @@ class Trace(Arrivals):
     repeat_s: float | None = field(default=None, compare=False)
     """The period after which the trace starts again, or None if it is played once."""
     field_names: tuple[str, ...] = ()
-    _field_values: np.ndarray | None = field(default=None, repr=False, compare=False)
+    field_values: np.ndarray | None = field(default=None, repr=False, compare=False)
     """The fields of the requests as Python objects; shape (requests, fields)."""
     warnings: tuple[FileWarning, ...] = field(default=(), repr=False, compare=False)
     """What the user should know about how the file was read."""
@@ -94,7 +94,7 @@ class Trace(Arrivals):
             origin=str(path),
             repeat_s=values.get("repeat"),
             field_names=tuple(fields),
-            _field_values=in_order(_read_fields(frame, path, fields)),
+            field_values=in_order(_read_fields(frame, path, fields)),
             warnings=(as_table, *disorder) if as_table else tuple(disorder),
         )
 
@@ -120,8 +120,8 @@ class Trace(Arrivals):
             digest.update(b"|" if column is None else column.tobytes())
         if self.repeat_s:
             digest.update(np.float64(self.repeat_s).tobytes())
-        if self._field_values is not None:
-            digest.update(json.dumps(self._field_values.tolist()).encode())
+        if self.field_values is not None:
+            digest.update(json.dumps(self.field_values.tolist()).encode())
         object.__setattr__(self, "digest", digest.hexdigest())
 
     def scaled(self, load: float) -> Trace:

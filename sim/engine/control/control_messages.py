@@ -50,7 +50,7 @@ class MessageRecord:
     receiver: str
     message: Any
     arrived_s: float | None = None
-    _request: MessageRecord | None = field(default=None, repr=False)
+    request: MessageRecord | None = field(default=None, repr=False)
     """The request that a reply answers."""
     cause: MessageRecord | None = field(default=None, repr=False)
     """The request whose handler has sent it; only set for an event log."""
@@ -59,7 +59,7 @@ class MessageRecord:
     outcome: str = field(default="", repr=False)
     """How its call ended for the caller, at `ended_s`."""
     ended_s: float = field(default=0.0, repr=False)
-    _text: str = field(default="", repr=False)
+    text: str = field(default="", repr=False)
     """Its text in an event log, if that is not the message's own."""
     use: Any = field(default=None, repr=False)
     """In an event log: its `DataUse`, if it concerns the data of a store."""

@@ -36,7 +36,7 @@ class EffectRecorder:
         self._control = entry.EFFECTS_UNIT.callable(entry.control_effects)
         self._tables.state["effects_unit"] = entry.EFFECTS_UNIT.address(entry.handle_effect_operation)
         self._tables.state["effects"]["length"] = 1
-        self._log = np.zeros(0, fx.LOG_ENTRY)
+        self.log = np.zeros(0, fx.LOG_ENTRY)
         self.waiting_rows: list[tuple[np.ndarray, np.ndarray]] = []
         """After the run: the flow's edge and the time of the oldest waiting row of each outbox."""
         self._allocate(FIRST_ENTRIES)
@@ -51,13 +51,13 @@ class EffectRecorder:
     def flush_buffer(self) -> None:
         """Enlarge the log if it is nearly full."""
         length = int(self._tables.state["effects"]["length"])
-        if length >= min(len(self._log), MAX_ENTRIES - SPARE_ENTRIES):
+        if length >= min(len(self.log), MAX_ENTRIES - SPARE_ENTRIES):
             raise DsimError(
                 f"effects: the log is full after {self._env.now:.6g} s, with {length:,} requests, effects and commits; "
                 "shorten run.duration or lower the load"
             )
         if self._tables.state["effect_log_full"]:
-            self._allocate(GROWTH * len(self._log))
+            self._allocate(GROWTH * len(self.log))
 
     def has_unfinished_work(self) -> bool:
         """Return whether a measured request can still cause or undo an effect, or has a row waiting in an outbox."""
@@ -76,22 +76,22 @@ class EffectRecorder:
     def end_transaction(self, e: int, release: Callable[[], object], *, commits: bool) -> bool:
         """End that transaction, and return whether it succeeded. `release` is called when its locks are free: at once,
         or when the decision of a two-phase commit arrives."""
-        task, state = int(self._log["task"][e]), fx.ABORTED
-        if self._tables.tasks["generation"][task] == self._log["generation"][e]:
+        task, state = int(self.log["task"][e]), fx.ABORTED
+        if self._tables.tasks["generation"][task] == self.log["generation"][e]:
             state = self.control(entry.END_LOCKED, task, commits)
         if state == fx.PREPARED:
-            self._log["next"][e] = 1 + self._env.await_kernel_signal(lambda outcome: release())
+            self.log["next"][e] = 1 + self._env.await_kernel_signal(lambda outcome: release())
         else:
             release()
         return state != fx.ABORTED
 
     def _allocate(self, capacity: int) -> None:
         spare = _spare_logs.pop(capacity, None)
-        old, self._log = self._log, np.zeros(capacity, fx.LOG_ENTRY) if spare is None else spare
-        self._log[: len(old)].view(np.uint8)[:] = old.view(np.uint8)
+        old, self.log = self.log, np.zeros(capacity, fx.LOG_ENTRY) if spare is None else spare
+        self.log[: len(old)].view(np.uint8)[:] = old.view(np.uint8)
         release_addresses(old)
         header = self._tables.state["effects"]
-        header["address"], header["capacity"] = address_in_python(self._log), capacity
+        header["address"], header["capacity"] = address_in_python(self.log), capacity
         self._tables.state["effect_log_full"] = 0
 
     def _recover(self) -> None:
@@ -100,7 +100,7 @@ class EffectRecorder:
 
     def _oldest_waiting_rows(self, progress: Literal["started", "handled"]) -> list[int]:
         """Return the log entry of each outbox's oldest measured row that its relay has not yet started, or handled."""
-        log, blocks, rows = self._log, annex(self._tables.state)["effect_block"], []
+        log, blocks, rows = self.log, annex(self._tables.state)["effect_block"], []
         for relay in blocks[blocks["last"] != blocks[progress]]:
             row = log[relay[progress]]["next"] if relay[progress] else relay["first"]
             while row and not log[row]["owner"] % 2:
@@ -122,7 +122,7 @@ class EffectRecorder:
         model, state = self._tables.model, self._tables.state
         assert model.effects is not None
         verdicts = np.zeros(int(state["effects"]["requests"]), fx.VERDICT)
-        times_s, log = np.empty(len(verdicts)), self._log[: int(state["effects"]["length"])]
+        times_s, log = np.empty(len(verdicts)), self.log[: int(state["effects"]["length"])]
         self._count_waiting_rows(log)
         mark_unfinished(log, self._unfinished_in_code())
         for name in narrow_possible_effects(self._tables, log) if "processes" in self._cluster.components else ():
@@ -136,10 +136,10 @@ class EffectRecorder:
             self._record(observed.TOTALS, name, observed.EFFECT_TOTALS.write(counts))
         if len(violations):
             self._record(observed.TIMELINE, *Timeline(self._tables, log, self.control).of(violations[0]))
-        release_addresses(self._log)
-        if len(self._log) == FIRST_ENTRIES:
-            _spare_logs[FIRST_ENTRIES] = self._log
-        del self._log
+        release_addresses(self.log)
+        if len(self.log) == FIRST_ENTRIES:
+            _spare_logs[FIRST_ENTRIES] = self.log
+        del self.log
 
     def _log_counts(self, log: np.ndarray, violations: np.ndarray, times_s: np.ndarray) -> None:
         """Log the counts of all traffic and of each class, in the measured interval and in each span."""

@@ -125,7 +125,7 @@ class EffectTables:
             for one in service.consumes:
                 group = one.how.group_of(one.shard_of or service.name)
                 calls = queues.setdefault(f"{one.broker}.{one.queue}", {}).setdefault(group, [])
-                calls += [Call(service.name, endpoint, ROW_POLICY) for endpoint in one._endpoints]
+                calls += [Call(service.name, endpoint, ROW_POLICY) for endpoint in one.endpoints]
         numbers: dict[tuple[str, str], int] = {}
         for queue, groups in queues.items():
             for calls, number in zip(groups.values(), self.items.number_parts(list(groups.values())), strict=True):

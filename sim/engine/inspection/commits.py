@@ -37,12 +37,12 @@ class CommitInspector:
         blocks = annex(self._tables.state)["effect_block"][: self._tables.state["effects"]["blocks"]]
         for service in blocks["service"][blocks["participants"][:, 0] != 0]:
             writer.coordinators |= {one.name for one in self._tables.model.services[service].all_instances}
-        log = effects._log[: self._tables.state["effects"]["length"]]
+        log = effects.log[: self._tables.state["effects"]["length"]]
         for entry in np.flatnonzero((log["kind"] == fx.TRANSACTION) & (log["state"] == fx.PREPARED)).tolist():
             self._read_transaction(entry, 0)
 
     def _label_call(self, row: int, entry: int) -> None:
-        log, task, names = self._effects._log, self._tables.state["task"][row], self._writer.instances
+        log, task, names = self._effects.log, self._tables.state["task"][row], self._writer.instances
         name = f"T{log[entry]['index']}"
         if log[entry]["kind"] == fx.COORDINATOR:
             decision = "commit" if log[entry]["state"] == fx.COMMITTED else "abort"
@@ -54,7 +54,7 @@ class CommitInspector:
         self._writer.call_labels[names[task.client_instance], names[task.instance], float(task.sent)].append(labels)
 
     def _read_transaction(self, entry: int, _: int) -> None:
-        log, state = self._effects._log, self._tables.state
+        log, state = self._effects.log, self._tables.state
         store = int(annex(state)["effect_block"][log[entry]["subject"]]["store"])
         prepared = self._prepared[store]
         if log[entry]["state"] == fx.PREPARED:

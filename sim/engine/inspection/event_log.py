@@ -78,7 +78,7 @@ def record_run(
     )
     simulation = Simulation(model, replication, trace_messages=True, tracing=tracing)
     runtime, recorder = (
-        simulation.behaviours._runtime,
+        simulation.behaviours.runtime,
         _Recorder(simulation, windows, max_events or MOST_EVENTS, with_states=not detailed),
     )
     recorder.may_omit = violation_s is not None and not detailed
@@ -180,7 +180,7 @@ def _completed(event: Event, describe: Callable[[Any], str]) -> Event:
         event = event._replace(origin=use.origin)
     if not isinstance(record := event.content, MessageRecord):
         return event._replace(content=None)
-    to, text = record.receiver.partition("/")[0], without_addresses(record._text or describe(record.message))
+    to, text = record.receiver.partition("/")[0], without_addresses(record.text or describe(record.message))
     return event._replace(text=text, to=to, end_s=record.arrived_s, content=record.message)
 
 
@@ -190,7 +190,7 @@ class _Recorder(list[MessageRecord]):
     def __init__(self, simulation: Simulation, windows: Windows, max_events: int, *, with_states: bool) -> None:
         self._max_events, self.may_omit = max_events, False
         self.events: list[Event] = []
-        self._env, self._runtime, self._windows = simulation.env, simulation.behaviours._runtime, windows
+        self._env, self._runtime, self._windows = simulation.env, simulation.behaviours.runtime, windows
         self._origins: dict[int, tuple[str, float]] = {}
         self._requests: list[Any] = []
         """Keeps the keys of `_origins` unique, also when events are omitted."""
@@ -213,7 +213,7 @@ class _Recorder(list[MessageRecord]):
         if self._covers(record.sent_s):
             sender = record.sender.partition("/")[0]
             origin = sender, record.sent_s
-            if self._runtime and (cause := record.cause or self._runtime.handled_message() or record._request):
+            if self._runtime and (cause := record.cause or self._runtime.handled_message() or record.request):
                 record.cause = cause
                 origin = self._origin_of(cause)
             if hasattr(record.message, "endpoint"):  # a retry or a duplicate has the same content

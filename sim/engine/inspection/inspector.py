@@ -56,7 +56,7 @@ class Inspector(EventWriter):
         self._held_locks: dict[str, dict[str, _HeldLock]] = defaultdict(dict)
         self._journal_length = 0
         self._guards, self._highest_tokens = _guarding_instances(simulation.model), dict[str, State]()
-        self._values = self._runtime and ValueInspector(self, self._runtime.network.commands)
+        self._values = self.runtime and ValueInspector(self, self.runtime.network.commands)
         for host in self.cluster.hosts.of.values():  # timers keep this method, so it is wrapped before any is set
             vars(host)["call_when_running"] = partial(self._call_at_host, host)
         if simulation.tracer:
@@ -76,8 +76,8 @@ class Inspector(EventWriter):
         for component in self.cluster.components.values():
             if hasattr(component, "_inspect"):
                 component._inspect(self)
-        if self._runtime:
-            self._runtime.scheduler.after_turn.append(self._read_process)
+        if self.runtime:
+            self.runtime.scheduler.after_turn.append(self._read_process)
         vars(self.env)["run_kernel"] = partial(self._run_kernel, self.env.run_kernel)
         self.env.on_signals = partial(self._take_signals, self.env.on_signals)
 
@@ -144,8 +144,8 @@ class Inspector(EventWriter):
                     self.mark_changed(name)
 
     def _read_process(self, name: str) -> None:
-        if self._runtime and name in self._runtime.hosts and self.is_open:
-            life = self._runtime.hosts[name].life
+        if self.runtime and name in self.runtime.hosts and self.is_open:
+            life = self.runtime.hosts[name].life
             self.set_state(
                 name, "attributes", abridged_state(life.process) if life and life.process is not None else {}
             )

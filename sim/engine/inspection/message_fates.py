@@ -23,7 +23,7 @@ class Fate(NamedTuple):
 
 class Fates:
     def __init__(self, simulation: Simulation, until_s: float) -> None:
-        runtime = simulation.behaviours._runtime
+        runtime = simulation.behaviours.runtime
         self._until_s, self._processes = until_s, set(runtime.hosts if runtime else ())
         self.outages = defaultdict[str, list[list[float]]](list)
         for line in simulation.cluster.journal:
@@ -34,7 +34,7 @@ class Fates:
                     outage[1] = min(outage[1], line.time_s)
 
     def describe(self, record: MessageRecord) -> Fate:
-        call = record._request or record
+        call = record.request or record
         has_failed = call.outcome not in ("", "ok", "error") and call.ended_s <= self._until_s
         failed_s = call.ended_s if has_failed else inf
         delivery, is_lost = self._delivery(record, failed_s)
@@ -53,12 +53,12 @@ class Fates:
             return "arrived after its caller gave up" if record.arrived_s > failed_s else "", False
         if record.outcome in ("ok", "error"):  # built-in steps record no arrival
             return f"ends with {record.outcome}" if record.ended_s <= self._until_s else "no reply yet", False
-        if not record._request and record.receiver not in self._processes:
+        if not record.request and record.receiver not in self._processes:
             return "" if failed_s < inf else "no delivery recorded", record.outcome in NOT_DELIVERED
         if crash := self._crash(record, min(failed_s, self._until_s)):
             return f"not delivered: {crash}", True
         if failed_s < inf:
-            return "its caller gave up" if record._request else "not delivered", True
+            return "its caller gave up" if record.request else "not delivered", True
         return "not delivered yet", False
 
     def _crash(self, record: MessageRecord, until_s: float) -> str:

@@ -45,7 +45,7 @@ class QueueMessages:
             if error is None:
                 self._arrive(request)
                 reply = MessageRecord(self._env.now, request.receiver, request.sender, Reply(True, result))
-                reply._request, reply.use = request, request.use
+                reply.request, reply.use = request, request.use
                 self._trace(reply)
             then(result, error)
 
@@ -70,9 +70,9 @@ class QueueMessages:
         fields = {name: getattr(message, name) for name in ("key", "id", "attempt", "partition", "offset")}
         known = {name: value for name, value in fields.items() if value is not None}
         record = MessageRecord(self._env.now, key.store, consumer, Invocation(queue, (message.value,), known))
-        record.cause, record._text = request, f"delivers {record.message}"
+        record.cause, record.text = request, f"delivers {record.message}"
         if key in self._unsettled and (message.attempt or 0) > 1:
-            record._text += f" again; {self._unsettled[key]} has not finished it"
+            record.text += f" again; {self._unsettled[key]} has not finished it"
         self._unsettled[key] = consumer
         record.use = DataUse(Role.NOTICE, {key}, request.use.origin, request.use.task)
         self._trace(record)

@@ -28,7 +28,7 @@ def request_events(simulation: Simulation, writer: EventWriter, *, with_waits: b
     spans = traced.span_columns
     if with_waits:
         yield from _waits(traced, writer)
-    runtime, hosts = simulation.behaviours._runtime, simulation.cluster.hosts.of
+    runtime, hosts = simulation.behaviours.runtime, simulation.cluster.hosts.of
     is_driven = simulation.tables.state["source"]["is_driven"]
     with_data = {source.name for row, source in enumerate(simulation.model.sources) if is_driven[row]}
     with_data |= set(runtime.hosts if runtime else ())

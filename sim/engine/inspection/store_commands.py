@@ -138,7 +138,7 @@ class CommandInspector:
         for *_, reply in message.responses:
             if reply is None or reply.arrived_s is None:
                 continue
-            reply._text = outcome_text(outcome)
+            reply.text = outcome_text(outcome)
             if isinstance(outcome, LeaseHandle):  # it refers to the whole simulation
                 reply.message = Reply(True, outcome.id)
                 self.touch(message, reply.sender, [LeaseKey(outcome.id)])
@@ -170,7 +170,7 @@ class CommandInspector:
         if message.is_published and not self.is_detailed:
             use.keys.add(self._queues.on_published(message, record))
         if command:
-            record._text, use.is_setup = command.label, command.is_setup
+            record.text, use.is_setup = command.label, command.is_setup
             use.keys |= self._keys(record.receiver, [command.subject])
         if command and command.transaction is not None:
             is_first = command.transaction not in self._transactions
@@ -179,7 +179,7 @@ class CommandInspector:
                 self._reply_texts[message] = TRANSACTION_END
                 return
         if call:
-            record._text = call.text
+            record.text = call.text
             use.keys |= call.use.keys | self._keys(record.receiver, call.leases)
             call.messages.append(message)
             use.is_converted = True
@@ -234,7 +234,7 @@ class CommandInspector:
         if message.record and (use := message.record.use):
             self.values.compare_keys(self._parts[reply.sender], use.keys)
             default = UNSEEN_REPLY if use.is_converted and reply.message.is_ok else ""
-            reply.use, reply._text = use, self._reply_texts.pop(message, default)
+            reply.use, reply.text = use, self._reply_texts.pop(message, default)
 
     def on_traced(self, record: MessageRecord) -> None:
         """Link a daemon's message to keys if it has `_pushed_keys`, as the events of a watch do."""

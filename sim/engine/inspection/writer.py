@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 class EventWriter:
     def __init__(self, simulation: Simulation, from_s: float, until_s: float, add: Callable[[Event], None]) -> None:
         self.cluster, self.env, self.tables = simulation.cluster, simulation.env, simulation.tables
-        self.from_s, self.until_s, self._add, self._runtime = from_s, until_s, add, simulation.behaviours._runtime
+        self.from_s, self.until_s, self._add, self.runtime = from_s, until_s, add, simulation.behaviours.runtime
         self.instances = list(self.tables.instance_row)
         self.handlers: dict[int, list[Callable[[int, int], None]]] = defaultdict(list)
         """The functions that take the row and the value of each kind of `sim.kernel.state.observations`."""

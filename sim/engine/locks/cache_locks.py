@@ -140,4 +140,4 @@ def _meter(request: Any, name: EntryName) -> LockMeter:
 
 
 def _entry_name(request: Any, step: Any) -> EntryName:
-    return step.ask.service, step.call.callee, step.call.policy._table, request.key
+    return step.ask.service, step.call.callee, step.call.policy.table, request.key

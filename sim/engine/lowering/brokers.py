@@ -125,11 +125,11 @@ def _add_consumers(S: Any, service: Service, consumed: Consumption, number: int,
         S.consumers = c + 1
         row = S.consumer[c]
         row.queue, row.instance, row.ordinal, row.edge = number, first + ordinal, ordinal, edge
-        row.prefetch, row.puts_back = how.at_once * how._slots, how.requeues_failures
+        row.prefetch, row.puts_back = how.at_once * how.slots, how.requeues_failures
         row.job_edges, row.batch_size = job_edges, how.batch_size
-        if how._retry:
-            backoff = how._retry.backoff
-            row.attempts, row.backoff, row.factor = how._retry.attempts, backoff.initial_s, backoff.factor
+        if how.retry_policy:
+            backoff = how.retry_policy.backoff
+            row.attempts, row.backoff, row.factor = how.retry_policy.attempts, backoff.initial_s, backoff.factor
             row.longest_backoff, row.least_share = max(backoff.max_s, backoff.initial_s), JITTERS[backoff.jitter][0]
             row.backoff_power, row.backoff_spread = backoff.power or 0, backoff.spread_s
         if isinstance(how, Prefetching):

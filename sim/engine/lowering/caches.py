@@ -41,7 +41,7 @@ def allocate_cache_tables(S: Any, edges: Sequence[CallEdge], model: Model) -> tu
     for row, edge in enumerate(edges):
         for use in edge.policy.filters.get("cache", ()):
             owner = edge.client if edge.client in rows else str(edge.caller)
-            key = (owner, edge.service, edge.endpoint, edge.policy._table, repr(use))
+            key = (owner, edge.service, edge.endpoint, edge.policy.table, repr(use))
             if key not in known:
                 known[key] = int(S.caches)
                 room = use.params["entries"] or _max_entries(use.params["memory"], S.edge[row].response_bytes, sources)

@@ -35,7 +35,7 @@ def _addresses(env: Environment, kind: Any, noun: str) -> dict[str, int]:
 
 def _address(env: Environment, function: Callable[..., int], subject: str) -> int:
     """Return a C function that calls `function`. An exception cannot pass the kernel, so it ends the run afterwards."""
-    columns = env.tables._columns
+    columns = env.tables.columns
 
     def fail(error: BaseException) -> None:
         env.hook_error = user_error(subject, error, env.now) if isinstance(error, Exception) else error

@@ -30,7 +30,7 @@ class FlowTableBuilder(TableBuilderState):
         if isinstance(part, ChannelWorkerPool):
             batches = [part.batch]
         else:
-            batches = [one.how.batch for one in service.consumes if part.name in one._endpoints]
+            batches = [one.how.batch for one in service.consumes if part.name in one.endpoints]
         if any(batches):
             for instruction in (jobs.JOIN, jobs.RUN, jobs.FINISH, jobs.DUE):
                 emit_job_instruction(self.program, instruction, optional=1)

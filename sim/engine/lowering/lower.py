@@ -312,8 +312,8 @@ class KernelTableBuilder(TopologyTableBuilder, SourceTableBuilder, BalancerTable
         self.state.read_timeouts |= policy.read_timeout_s is not None
         to.recalls, to.by_connection = policy.recalls, policy.by_connection
         to.in_transaction = policy.in_transaction
-        if policy._table:
-            to.table = name_hash(policy._table)
+        if policy.table:
+            to.table = name_hash(policy.table)
         if policy.timeout_s is not None:
             to.timeout = policy.timeout_s
             each = len(self.drifts)

@@ -77,8 +77,8 @@ class SourceTableBuilder(TableBuilderState):
             self._fill_key_distribution(to, source.keys)
         elif isinstance(source.arrivals, Trace) and source.arrivals.keys is not None:
             to.key_start, to.key_count = self.distributions.append(source.arrivals.keys.view(np.float64)), -1
-        to.named_keys, to.named_key_count = self.named_keys, len(source._named_keys)
-        for name, keys in source._named_keys:
+        to.named_keys, to.named_key_count = self.named_keys, len(source.named_keys)
+        for name, keys in source.named_keys:
             _check("named_key", self.named_keys + 1)
             row = annex(self.state).named_key[self.named_keys]
             row["name"], row["is_main"] = name_hash(name), name == source.main_key

@@ -91,7 +91,7 @@ class TableBuilderState:
     def edge(self, call: Any, caller: str, **cached: Any) -> int:
         name = CallerName(*Endpoint.parse(caller))
         # The same call in the branches of several regions is one edge.
-        policy = replace(call.policy, _from_region="") if call.policy._from_region else call.policy
+        policy = replace(call.policy, from_region="") if call.policy.from_region else call.policy
         return self._edge_row(CallEdge(name, call.service, call.endpoint, policy, "", NONE, **cached), name.client)
 
     def cell(self, kind: type[HookPlugin], params: Mapping[str, Any], service: str = "") -> int:
@@ -121,7 +121,7 @@ class TableBuilderState:
         """Return the edge along which a service gets each kind of job of a queue."""
         rows = self.deliveries[str(Endpoint(consumed.broker, consumed.queue))]
         by_endpoint = {self.edges[row].endpoint: row for row in rows if self.edges[row].service == service.name}
-        return [by_endpoint[endpoint] for endpoint in consumed._endpoints]
+        return [by_endpoint[endpoint] for endpoint in consumed.endpoints]
 
     def instance_regions(self, service: str) -> list[str]:
         return list(self.model.instance_regions(service).values())
@@ -162,7 +162,7 @@ class TableBuilderState:
 
     def _mirror_edges(self, edge: CallEdge, mirror: Mirror) -> list[int]:
         """Return the rows of the call edges that carry the mirrored copies of an edge's calls, one for each shard."""
-        edges = (CallEdge(edge.caller, part.service, part.endpoint, part.policy, "", NONE) for part in mirror._parts)
+        edges = (CallEdge(edge.caller, part.service, part.endpoint, part.policy, "", NONE) for part in mirror.parts)
         return [self._edge_row(one, edge.client) for one in edges]
 
     def _channel_ordinal(self, client: str, service: str, policy: CallPolicy, probe: str, view: str) -> int:

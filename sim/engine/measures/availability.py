@@ -34,14 +34,14 @@ class SuccessShare(Measure):
 
     def samples(self, seen: MeasureInput) -> Shares | Averages:
         if seen.long_lived:
-            times = list(map(seen._client_time, seen.runs))
+            times = list(map(seen.client_seconds, seen.runs))
             shares = [1.0 - one.disconnected_share for one in times]
-            return Averages(shares, [one.total_s for one in times], unseen=seen._unseen_share)
+            return Averages(shares, [one.total_s for one in times], unseen=seen.share_unseen)
         return Shares(
             [self.successful_count(scope) for scope in seen.scopes],
             [scope.intended_request_count for scope in seen.scopes],
             weight=seen.highest_weight,
-            unseen=seen._unseen_share,
+            unseen=seen.share_unseen,
         )
 
     def excess(self, run: Run, seen: MeasureInput, limit: float) -> tuple[float, float]:
@@ -49,7 +49,7 @@ class SuccessShare(Measure):
         bad."""
         scope, budget = seen.scope(run), limit if self.is_rest else 1.0 - limit
         if seen.long_lived:
-            disconnected_s, total_s = seen._client_time(run)
+            disconnected_s, total_s = seen.client_seconds(run)
             return disconnected_s / budget, total_s
         return (scope.intended_request_count - self.successful_count(scope)) / budget, float(
             scope.intended_request_count

@@ -19,5 +19,5 @@ class Backlog(Measure):
     shared = "it is measured for each flow"
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        scopes = [seen.scope(run)] if seen._flow else flows_of_run(run).values()
+        scopes = [seen.scope(run)] if seen.flow else flows_of_run(run).values()
         return max((scope.work["backlog_s"] for scope in scopes if scope.work), default=math.nan)

@@ -70,10 +70,10 @@ class Disconnected(ClientShare):
     _flow_kinds: Collection[FlowKind] = frozenset({"class"})
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
-        return seen._client_time(run).disconnected_share
+        return seen.client_seconds(run).disconnected_share
 
     def _weight(self, run: Run, seen: MeasureInput) -> float:
-        return seen._client_time(run).total_s
+        return seen.client_seconds(run).total_s
 
     def sentence(self, of: Estimate, seen: MeasureInput) -> str:
         clients, most, broken = (f"{self.mean(seen, key):,.0f}" for key in ("clients", "most_disconnected", "broken"))

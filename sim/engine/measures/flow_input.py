@@ -56,7 +56,7 @@ class FlowInput(MeasureInput):
         return cls.of([RunPart(scope, run.measured_s, run.highest_weight) for run, scope in pairs], outages)
 
     @property
-    def _flow(self) -> str:
+    def flow(self) -> str:
         return SELECTED
 
     def scope(self, run: Run) -> Scope:
@@ -71,7 +71,7 @@ class FlowInput(MeasureInput):
     def long_lived(self) -> Sequence[str]:
         return self.names if any(ClientTime.of_scope(scope).total_s for scope in self.scopes) else ()
 
-    def _client_time(self, run: Run) -> ClientTime:
+    def client_seconds(self, run: Run) -> ClientTime:
         return ClientTime.of_scope(self.scope(run))
 
 

@@ -48,9 +48,9 @@ class IncidentMeasure(Measure):
         raise NotImplementedError
 
     def impacts(self, run: Run, seen: MeasureInput) -> Sequence[Impact]:
-        if seen.outline is None or not seen.names or (seen._flow and not run._flow_periods):
+        if seen.outline is None or not seen.names or (seen.flow and not run._flow_periods):
             return []
-        outcomes = referenced_outcomes(run, seen._flow) if seen._flow else traffic_outcomes(run, seen.names)
+        outcomes = referenced_outcomes(run, seen.flow) if seen.flow else traffic_outcomes(run, seen.names)
         return flow_impacts(outcomes, incidents_of(run, seen.outline))
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:

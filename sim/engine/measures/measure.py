@@ -66,12 +66,12 @@ class MeasureInput:
     """The variant's random faults."""
 
     @property
-    def _unseen_share(self) -> float:
+    def share_unseen(self) -> float:
         """The share of the items that random faults may fail, beyond those that these runs have seen."""
         return unseen_share(self.outages, sum(map(self.length_s, self.runs))) if self.outages else 0.0
 
     @property
-    def _flow(self) -> str:
+    def flow(self) -> str:
         """The flow or the regional users that a claim names in place of a traffic class, or an empty string."""
         is_flow = self.kind == "source" and len(self.names) == 1 and FlowName.is_reference(self.names[0])
         return self.names[0] if is_flow else ""
@@ -97,8 +97,8 @@ class MeasureInput:
 
     def scope(self, run: Run) -> Scope:
         """Return the combined measurements of these classes in one run."""
-        if self._flow:
-            return scope_of_flow(run, self._flow, self.span)
+        if self.flow:
+            return scope_of_flow(run, self.flow, self.span)
         if self.span is not None:
             return combine_scopes([run.scope("span", span_name(name, self.span)) for name in self.names])
         return combine_scopes([run.scope(self.kind, name) for name in self.names])
@@ -119,17 +119,17 @@ class MeasureInput:
     @cached_property
     def without_jobs(self) -> MeasureInput:
         """These traffic classes without the scheduled jobs, unless there are no others."""
-        scheduled = self.outline._scheduled if self.outline and self.kind == "source" else ()
+        scheduled = self.outline.scheduled if self.outline and self.kind == "source" else ()
         others = [name for name in self.names if name not in scheduled]
         return replace(self, names=others) if 0 < len(others) < len(self.names) else self
 
     @cached_property
     def long_lived(self) -> Sequence[str]:
         """The traffic classes among these whose clients hold long-lived connections."""
-        names = self.names if self.kind in ("source", "done") and not self._flow else ()
+        names = self.names if self.kind in ("source", "done") and not self.flow else ()
         return [name for name in names if any(client_time(run, name, self.span).total_s for run in self.runs)]
 
-    def _client_time(self, run: Run) -> ClientTime:
+    def client_seconds(self, run: Run) -> ClientTime:
         times = [client_time(run, name, self.span) for name in self.long_lived]
         return ClientTime(sum(one.disconnected_s for one in times), sum(one.total_s for one in times))
 

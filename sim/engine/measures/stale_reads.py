@@ -33,7 +33,7 @@ class StaleReads(Measure):
 
         If no store reads from replicas and no call is cached, nothing can be stale, and each request counts as a read.
         """
-        if seen._flow:
+        if seen.flow:
             work = seen.scope(run).work
             return int(work.get("stale_reads", 0)), int(work.get("reads", 0))
         if not run.logged(STALE_READS):

@@ -28,7 +28,7 @@ class WaitingJobs(Measure):
 
     def of_run(self, run: Run, seen: MeasureInput) -> float:
         flows = (FlowName.parse(scope.name) for scope in run.scopes if scope.kind == "flow")
-        flow = next((one for one in flows if str(one) == seen._flow or one.is_meant_by(seen._flow)), None)
+        flow = next((one for one in flows if str(one) == seen.flow or one.is_meant_by(seen.flow)), None)
         by_window = _waiting_by_window(run, seen.outline, flow) if flow and seen.outline else None
         if by_window is None or not (length_s := self._weight(run, seen)):
             return math.nan

@@ -129,7 +129,7 @@ def _client_service_pairs(
     """Return the (client, called service) pairs of a run, derived from the names of its measured calls and
     instances."""
     found: dict[tuple[str, str], None] = {}
-    groups = {source.name: source._groups_per_region for source in sources}
+    groups = {source.name: source.groups_per_region for source in sources}
     for scope in run.scopes:
         if scope.kind in CALLS and not (caller := scope.call.caller).probe:
             clients = instances.get(caller.client, ())

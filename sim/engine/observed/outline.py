@@ -160,7 +160,7 @@ class SourceOutline:
     """Whether each request is a job that starts alone, and is judged by its duration (`Source.is_scheduled`)."""
     slo_period_s: float | None = field(default=None, kw_only=True)
     """The period over which `slo_availability` is judged; None for the measured time."""
-    _groups_per_region: int = field(default=RESOLVERS, kw_only=True)
+    groups_per_region: int = field(default=RESOLVERS, kw_only=True)
 
     def burst_start_times(self, time_s: float) -> Iterator[float]:
         """Yield the start time of the first batch of periodic (`every`) arrivals at or after `time_s`; nothing for
@@ -222,7 +222,7 @@ class Outline:
     """The shards that send their data to others during a resharding."""
     outages: tuple[RandomOutages, ...] = field(default=(), compare=False, kw_only=True)
     """The frequency and length of each random fault."""
-    _regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
+    regions: RegionOutline | None = field(default=None, compare=False, kw_only=True)
 
     def service(self, name: str) -> ServiceOutline:
         return self._services_by_name[name]
@@ -240,7 +240,7 @@ class Outline:
         return any(source.spikes for source in self.sources)
 
     @cached_property
-    def _scheduled(self) -> frozenset[str]:
+    def scheduled(self) -> frozenset[str]:
         """The names of the traffic classes that are scheduled jobs."""
         return frozenset(source.name for source in self.sources if source.is_scheduled)
 
@@ -309,7 +309,7 @@ def build_outline(model: Mapping[str, Any]) -> Outline:
         call_cpu_s=cpu_by_call(model["services"], _calls_by_handler(model["services"]), costed) if costed else {},
         outages=tuple(_random_outages(model["faults"])),
         copying_shards=_resharded_services(model),
-        _regions=outline_regions(model),
+        regions=outline_regions(model),
         sites={node["name"]: node.get("site", "") for node in model["nodes"]},
     )
 
@@ -360,7 +360,7 @@ def _source_outline(fields: Mapping[str, Any]) -> SourceOutline:
         arrivals["users"] if kind == "closed" else 0,
         is_scheduled=kind == "once" or (kind == "cron" and arrivals["requests"] == 1),
         slo_period_s=fields.get("slo_period_s"),
-        _groups_per_region=fields.get("groups_per_region", RESOLVERS),
+        groups_per_region=fields.get("groups_per_region", RESOLVERS),
     )
 
 

@@ -39,7 +39,7 @@ class NamedWaits:
         row, generation = task
         if self.record is None or row == NONE or self.env.tables.tasks is None:
             return False
-        columns = self.env.tables._columns
+        columns = self.env.tables.columns
         return bool(
             columns.task_path[row] > UNSAMPLED
             and columns.task_generation[row] == generation
@@ -71,11 +71,11 @@ class NamedWaits:
     def charge_part(self, task: Task, wait: Wait, length_s: float) -> None:
         """Charge so many seconds of a task's current wait to another one."""
         if self._work is not None and self.is_followed(task):
-            (labels, lengths_s), node = self._work, self.env.tables._columns.task_path[task[0]]
+            (labels, lengths_s), node = self._work, self.env.tables.columns.task_path[task[0]]
             labels[node], lengths_s[node] = self._label(task[0], wait), length_s
 
     def note_failure(self, row: int, reason: Reason, is_passed_on: bool) -> None:
-        if self.record is not None and self.env.tables._columns.task_path[row] > UNSAMPLED:
+        if self.record is not None and self.env.tables.columns.task_path[row] > UNSAMPLED:
             failures = self.record["task_failure"]
             if not (is_passed_on and failures[row]):
                 failures[row] = self._label(row, reason) | ERROR << ENDING_SHIFT
@@ -86,7 +86,7 @@ class NamedWaits:
             entry.TRACER.callable(entry.name_wait)(self.env.tables.entry, task[0], after[0], label, float(self.env.now))
 
     def _label(self, row: int, subject: Wait | Reason) -> int:
-        columns = self.env.tables._columns
+        columns = self.env.tables.columns
         service: int = columns.instance_service[columns.task_instance[row]]
         number = self.numbers.setdefault(subject, len(self.numbers))
         return NAMED | (service + 1) << SERVICE_SHIFT | number << SUBJECT_SHIFT

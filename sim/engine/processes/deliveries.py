@@ -97,13 +97,13 @@ def _message_of_task(life: Any, activity: Any, task: int, key: int) -> QueueMess
         life.respond(activity, None, None)
 
     found.attempt, found._settle = int(record["deliveries"]), respond
-    if hasattr(rules, "_position"):
-        found.partition, found.offset, arguments = rules._position(own, row, tables.instance_row[life.name])
+    if hasattr(rules, "position"):
+        found.partition, found.offset, arguments = rules.position(own, row, tables.instance_row[life.name])
         found._settle = partial(_commit, life, arguments)
         if network.commands.log:
             found._is_committed = partial(_is_committed, tables, broker, int(own.record[row].cursor), found.offset)
-    elif hasattr(rules, "_channel_error"):
-        found._settle = _ChannelDelivery(network, task, row, respond, rules._channel_error).ack
+    elif hasattr(rules, "channel_error"):
+        found._settle = _ChannelDelivery(network, task, row, respond, rules.channel_error).ack
     return found
 
 
@@ -128,7 +128,7 @@ class _ChannelDelivery:
         respond: Callable[[], Awaitable[None]],
         channel_error: Callable[[int], tuple[float, ...]],
     ) -> None:
-        self._network, self._row, self.respond, self._channel_error = network, row, respond, channel_error
+        self._network, self._row, self.respond, self.channel_error = network, row, respond, channel_error
         state, self._is_acknowledged = network.env.tables.state, False
         call = int(state["task"]["call"][network.root_of(task)])
         self._consumer = int(annex(state)["delivery_call"]["consumer"][call])
@@ -159,7 +159,7 @@ class _ChannelDelivery:
         network = self._network
         if self._channel("epoch") == self._epoch:
             network.columns.now[0] = network.env.now
-            network.commands.call_hook(network.env.tables.entry, *self._channel_error(self._consumer))
+            network.commands.call_hook(network.env.tables.entry, *self.channel_error(self._consumer))
 
 
 def _is_committed(tables: KernelTables, broker: str, cursor: int, offset: int) -> bool:

@@ -37,7 +37,7 @@ class RequestFields:
     """The fields of all traffic classes in one run."""
 
     def __init__(self, tables: KernelTables) -> None:
-        self._columns = tables._columns
+        self._columns = tables.columns
         by_source = [_lookups(source, tables.model.run.seed, tables.replication) for source in tables.model.sources]
         self._by_group = [by_source[number] for _, number in tables.client_groups]
         self.names = frozenset(name for lookups in by_source for name in lookups)
@@ -63,8 +63,8 @@ class RequestFields:
 
 def _lookups(source: Source, seed: int, replication: int) -> dict[str, Lookup]:
     found: dict[str, Lookup] = {}
-    if isinstance(trace := source.arrivals, Trace) and trace._field_values is not None:
-        for name, values in zip(trace.field_names, trace._field_values.T, strict=True):
+    if isinstance(trace := source.arrivals, Trace) and trace.field_values is not None:
+        for name, values in zip(trace.field_names, trace.field_values.T, strict=True):
             found[name] = partial(_recorded_value, values)
     for name, field in source._fields:
         key = stream_key(seed, replication, f"field:{source.name}:{name}")

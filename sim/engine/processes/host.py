@@ -53,7 +53,7 @@ class Life:
         """The trace record of the request that has just arrived, until an event log takes it."""
         self.on_crash: dict[object, Callable[[], object]] = {}
         """How each of its open connections is closed."""
-        self._copies, self._region = tables.model._regional_copies, host._at.region
+        self._copies, self._region = tables.model.regional_copies, host._at.region
         self._uniform, self._signature = host.uniform, cache(signature)
         self._row, self._step = tables.instance_row[self.name], host.background.routes.step
         service = tables.model.services[tables.state["instance"]["service"][self._row]]

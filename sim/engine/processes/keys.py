@@ -67,7 +67,7 @@ class CallKeys:
     def give(self, key: int | None) -> None:
         """Set the key of the call that the pending control action starts. With None it keeps its request's key."""
         if key is not None:
-            columns = self._cluster.env.tables._columns
+            columns = self._cluster.env.tables.columns
             columns.given_key[0], columns.has_given_key[0] = key, 1
 
     def _position(self, to: str, endpoint: str | None) -> int | None:

@@ -80,18 +80,18 @@ class Routes:
         self._tables, self._found = tables, dict[tuple[str, str | None], tuple[int, int, str]]()
         self._steps: dict[str, dict[str, int]] = {}
         for number, entry in enumerate(entries[:calls]):
-            edge = tables.edges[tables._columns.step_a[entry]]
+            edge = tables.edges[tables.columns.step_a[entry]]
             suffix = IN_TRANSACTION if step and isinstance(step.calls[number], StatementCall) else ""
             self._steps.setdefault(edge.service, {})[edge.endpoint + suffix] = entry
 
     def timeout_s(self, service: str, endpoint: str) -> float | None:
         """Return the shortest time limit of a call, or None."""
-        policy: CallPolicy = self._tables.edges[self._tables._columns.step_a[self.find(service, endpoint)[0]]].policy
+        policy: CallPolicy = self._tables.edges[self._tables.columns.step_a[self.find(service, endpoint)[0]]].policy
         return policy.shortest_limit_s
 
     def caches(self, service: str) -> bool:
         edges = (
-            self._tables.edges[self._tables._columns.step_a[step]] for step in self._steps.get(service, {}).values()
+            self._tables.edges[self._tables.columns.step_a[step]] for step in self._steps.get(service, {}).values()
         )
         return any(edge.policy.filters.get("cache") for edge in edges)
 
@@ -151,7 +151,7 @@ class Routes:
 class MessageNetwork:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.env, self.scheduler = cluster, cluster.env, Scheduler(cluster.env)
-        self.keys, self.columns = CallKeys(cluster), cluster.env.tables._columns
+        self.keys, self.columns = CallKeys(cluster), cluster.env.tables.columns
         self.reports, self.fields = Reports(cluster, self.keys), RequestFields(cluster.env.tables)
         self.usage, self._new_bytes = ResourceUsage(cluster), 0
         cluster.env.tables.state["has_payloads"] = 1
@@ -293,7 +293,7 @@ class MessageNetwork:
         frozen, record = freeze(error.detail if error else result), None
         if self._control.trace is not None:
             content = Reply(error is None, thaw(frozen))
-            record = MessageRecord(self.env.now, server, message.sender, content, _request=message.record)
+            record = MessageRecord(self.env.now, server, message.sender, content, request=message.record)
             if self.commands.log:
                 self.commands.log.on_reply(message, record)
             self._control.trace.append(record)

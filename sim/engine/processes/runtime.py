@@ -35,7 +35,7 @@ class ProcessRuntime:
         self.scheduler, tables = self.network.scheduler, cluster.env.tables
         self.hosts: dict[str, ProcessHost] = {}
         self._on_due: dict[int, Callable[[int, int], None]] = {}
-        self._columns, self._names = tables._columns, list(tables.instance_row)
+        self._columns, self._names = tables.columns, list(tables.instance_row)
         self._endpoints: list[tuple[str, Routes] | None] = [
             (step.endpoint, Routes(tables, entries, step)) if isinstance(step, RunProcess) else None
             for step, entries in tables.behaviours

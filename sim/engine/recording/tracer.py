@@ -50,7 +50,7 @@ class Tracer:
 
     def mark_of(self, task: int) -> int:
         """Return the trace id of the attempt that a task works for, or 0 if that is not traced."""
-        is_traced = self.tables._columns.task_path[task] and self.tables.state["tracer"]
+        is_traced = self.tables.columns.task_path[task] and self.tables.state["tracer"]
         return int(self._trace["task"][task]) if is_traced else 0
 
     def flush_buffer(self) -> None:

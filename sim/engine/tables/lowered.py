@@ -129,7 +129,7 @@ class KernelTables:
         self.epochs: Any = state["epoch"]
 
     @cached_property
-    def _columns(self) -> Any:
+    def columns(self) -> Any:
         return Columns(self.state)
 
     @cached_property
@@ -153,7 +153,7 @@ class KernelTables:
     def clients_by_callee(self) -> dict[str, list[str]]:
         """For each called service, its callers among `clients`."""
         found: dict[str, list[str]] = {}
-        unused = set(self._copies_of_other_regions()) if self.model._regional_copies else set()
+        unused = set(self._copies_of_other_regions()) if self.model.regional_copies else set()
         for client, callees in self.clients.items():
             for callee in (view for view in callees if (client, view.partition("/")[0]) not in unused):
                 found.setdefault(callee, []).append(client)
@@ -164,7 +164,7 @@ class KernelTables:
         for service in self.model.services:
             calling: dict[str, set[str]] = {}
             for call in calls_in(service.steps):
-                calling.setdefault(call.service, set()).add(call.policy._from_region)
+                calling.setdefault(call.service, set()).add(call.policy.from_region)
             regional = {callee: regions for callee, regions in calling.items() if "" not in regions}
             for name, region in self.model.instance_regions(service.name).items() if regional else ():
                 yield from ((name, callee) for callee, regions in regional.items() if region not in regions)
@@ -273,8 +273,8 @@ class KernelTables:
         """Free the tables' memory now. A run's other objects form reference cycles, and stay until the next garbage
         collection."""
         self.release_working_memory()
-        if "_columns" in vars(self):
-            self._columns.release()
+        if "columns" in vars(self):
+            self.columns.release()
         self.state = self.entry = self.wires = self.now = self.recalled = self.signals = None
         self.tasks = self.steps = self.replicas = self.epochs = None
         release_addresses(self.data, self.bins, *self.broker_tables.values())

@@ -83,7 +83,7 @@ def add_transport(S: Any, row: int, transport: Transport) -> None:
             to.connect_cpu, to.time_wait = transport.connect_cpu_s, transport.time_wait_s
             to.instance_ports, to.source_ports = transport.local_ports or LOCAL_PORTS, transport.local_ports or 0
             to.own_dial = transport.dials_per_request
-            to.processes = transport._processes if transport.streams == 1 else 1
+            to.processes = transport.processes if transport.streams == 1 else 1
             if transport.reconnect_backoff_s and not to.own_dial:
                 to.backoff, to.max_backoff = transport.reconnect_backoff_s, transport.max_reconnect_backoff_s
             if transport.streams != 1:
@@ -170,7 +170,7 @@ class LinkTables:
             self._routes = ShortestRoutes(list(self.sites), up)
             self._fill_shortest_routes(routes, self._routes)
             np.fill_diagonal(routes, AT_ONCE)
-            if (outside := self.sites.get(self.model.network._outside_site)) is not None:
+            if (outside := self.sites.get(self.model.network.outside_site)) is not None:
                 routes[outside, :] = routes[:, outside] = AT_ONCE
         else:
             for (sender, receiver), row in self.rows.items():

@@ -114,7 +114,7 @@ class LoadCurve:
         times_s, rows = times_s[times_s >= 0.0], rows[positions[times_s >= 0.0]]
         if not len(rows):  # a trace cannot be empty
             times_s, rows = np.array([2.0 * duration_s]), np.zeros(1, int)
-        columns = {name: getattr(trace, name) for name in ("endpoints", "keys", "sizes_bytes", "_field_values")}
+        columns = {name: getattr(trace, name) for name in ("endpoints", "keys", "sizes_bytes", "field_values")}
         chosen = {name: column[rows] for name, column in columns.items() if column is not None}
         return replace(trace, times_s=times_s, repeat_s=None, **chosen)
 

@@ -37,7 +37,7 @@ class Estimates(dict[str, Estimate]):
     def _listed_names(self) -> list[str]:
         """The measures of traffic, and the optional ones that matter here. The others can still be looked up."""
         seen = self.seen
-        is_whole_run_of_classes = seen.outline is not None and seen.span is None and not seen._flow
+        is_whole_run_of_classes = seen.outline is not None and seen.span is None and not seen.flow
         extras = measures_of("extra") if is_whole_run_of_classes else []
         relevant = [measure.name for measure in extras if measure.matters(seen, claimed=False)]
         return [*(measure.name for measure in measures_of("traffic")), ERRORS, *relevant]

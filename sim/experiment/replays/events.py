@@ -41,14 +41,14 @@ class EventLog(NotebookDisplay):
 
     events: Sequence[Event]
     title: str
-    _violation: CheckOutcome | None = None
+    violation: CheckOutcome | None = None
     is_shrunk: bool = False
     """Whether the operations are a short script."""
-    _causes: Mapping[int, int] = field(default_factory=dict)
+    causes: Mapping[int, int] = field(default_factory=dict)
     fates: Mapping[int, Fate] = field(default_factory=dict)
     fault_labels: Mapping[str, str] = field(default_factory=dict)
     """The text of each network fault in terms of instances, by its text in the log."""
-    _uses: Mapping[int, DataUse] = field(default_factory=dict)
+    uses: Mapping[int, DataUse] = field(default_factory=dict)
     store_kinds: Mapping[str, str] = field(default_factory=dict)
     is_minimal: bool = False
     """Whether a search has found every operation to be needed for the violation."""

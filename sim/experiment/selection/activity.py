@@ -190,17 +190,17 @@ class Activity:
 
     def region_of(self, instances: Iterable[str]) -> str:
         """Return the region in which all of some instances run, or an empty string."""
-        return self.outline._regions.common_region(instances) if self.outline._regions else ""
+        return self.outline.regions.common_region(instances) if self.outline.regions else ""
 
     def callers_region(self, handler: str, store: str, region: str = "") -> str:
         """Return the region whose instances of a handler use a store, or its servers in `region`; empty if all do."""
-        if not (regions := self.outline._regions):
+        if not (regions := self.outline.regions):
             return ""
         return region if store in regions.caches else regions.of_callers.get((handler, store), "")
 
     def shares_in(self, service: str, region: str) -> np.ndarray:
         """Return the share of each of `calls_to(service)` that was served in a region; 1 if `region` is empty."""
-        calls, regions = self.calls_to(service), self.outline._regions
+        calls, regions = self.calls_to(service), self.outline.regions
         if not (calls and regions and region) or self.region_of(self.outline.service(service).all_instances):
             return np.ones(len(calls))
         if service not in self._regional_shares:

@@ -144,7 +144,7 @@ def by_logged_holds(lock: LockName, activity: Activity, chosen: Chosen) -> Divis
 def _lock_parts(activity: Activity, lock: LockName, means: Sequence[tuple[str, list[float]]]) -> Iterator[Part]:
     """Yield the part of each endpoint. One that takes the lock in its own region's copy of a store has only the flows
     of that region."""
-    regions = activity.outline._regions
+    regions = activity.outline.regions
     users = (regions.users_of(lock.owner, lock.key) or regions.users_of(lock.owner)) if regions else {}
     for endpoint, (held, waiting, per_s) in means:
         if endpoint:

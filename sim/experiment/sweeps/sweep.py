@@ -86,7 +86,7 @@ class SweepPoint:
     """Why one of this point's runs was aborted by a simulator limit such as `run.max_in_flight`, or ""."""
     harm: tuple[str, ...] = ()
     """The harm at this point other than failed or late requests, such as an overload, a backlog or lost data."""
-    _readings: VariantReadings | None = field(default=None, kw_only=True, repr=False, compare=False)
+    readings: VariantReadings | None = field(default=None, kw_only=True, repr=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -156,7 +156,7 @@ class Sweep(NotebookDisplay):
             if results := self._results_of(point):
                 results._estimate_long_runs(report, workers)
                 if long_run := results._long_run(point.variant):
-                    point, done = replace(point, _readings=_readings(results)), done + 1
+                    point, done = replace(point, readings=_readings(results)), done + 1
             estimated.append((point, long_run))
         metrics = long_run_metrics([long_run for _, long_run in estimated])
         points = (replace(one, estimates=with_long_run_columns(one.estimates, own, metrics)) for one, own in estimated)
@@ -361,7 +361,7 @@ class _SweepBuilder:
         }
         stopped = results.unstable().get(point.variant, "")
         point = replace(point, estimates=estimates, stopped=stopped)
-        self._points[index] = replace(point, harm=_harm(results, point.variant), _readings=_readings(results))
+        self._points[index] = replace(point, harm=_harm(results, point.variant), readings=_readings(results))
         self._runs.add((point.variant, point.values), results)
         self.needs_long_runs |= self._runs.needs_long_run((point.variant, point.values))
 

@@ -162,7 +162,7 @@ class Comparison(NotebookDisplay, HidesInternals):
 
     def to_frame(self) -> pd.DataFrame:
         """Return one row per variant, traffic class and metric. Each estimate has value, `_low` and `_high` columns."""
-        rows = (record_to_row(entry, *entry._columns()) for entry in self.differences)
+        rows = (record_to_row(entry, *entry.columns()) for entry in self.differences)
         return make_data_frame(rows).drop(
             columns=["unpaired", "called"], errors="ignore"
         )  # `unpaired` has the same value

@@ -90,7 +90,7 @@ class Difference:
         """Return the result in the words of the scorecard: better, worse, same, open or not counted."""
         return self._cell.state if self._cell else _STATES[self.meaning]
 
-    def _columns(self) -> dict[str, object]:
+    def columns(self) -> dict[str, object]:
         """Return what tables and JSON show, by name."""
         names = [one.name for one in fields(self) if not one.name.startswith("_")]
         return {name: getattr(self, name) for name in (*names, "state")}

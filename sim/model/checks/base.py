@@ -20,14 +20,14 @@ class Check(ABC):
         """Process one event. This must be cheap."""
 
     def __init__(self) -> None:
-        self._found: list[str] = []
+        self.found: list[str] = []
 
     def _report(self, event: Any, message: str) -> None:
         """Record a violation, prefixed with the event's time and group, if it has one."""
-        if len(self._found) < SENTENCES_MAX:
+        if len(self.found) < SENTENCES_MAX:
             group = getattr(event, "group", "")
-            self._found.append(f"{group} at {event.time_s:.6g} s: {message}".strip())
+            self.found.append(f"{group} at {event.time_s:.6g} s: {message}".strip())
 
     def violations(self) -> list[str]:
         """Return one sentence per violation, earliest first. This may take seconds, so call it once at the end."""
-        return list(self._found)
+        return list(self.found)

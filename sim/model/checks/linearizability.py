@@ -122,4 +122,4 @@ class LinearizableCheck(Check):
     def violations(self) -> list[str]:
         """Return one sentence for each lock whose history is not linearizable or is undecided."""
         verdicts = [check_linearizability(history) for history in self._histories.values()]
-        return [*self._found, *(verdict.sentence for verdict in verdicts if not verdict.linearizable)][:SENTENCES_MAX]
+        return [*self.found, *(verdict.sentence for verdict in verdicts if not verdict.linearizable)][:SENTENCES_MAX]

@@ -76,7 +76,7 @@ class Network:
     """All vertices of a graph, or the zones and racks that have a location. They do not affect a run."""
     subnet: str | None = None
     """The hosts that share a subnet, and so find a dead neighbour by ARP: those of each `zone`, or `all`."""
-    _outside_site: str = ""
+    outside_site: str = ""
     """The site of the clients without a location, if faults must reach them. It is no distance from any other site."""
 
     @property

@@ -111,7 +111,7 @@ class Mirror:
     """If the target is sharded: each shard with its share of the keys. `service` is the first."""
 
     @property
-    def _parts(self) -> tuple[Mirror, ...]:
+    def parts(self) -> tuple[Mirror, ...]:
         """A mirror for each service that gets copies."""
         shards = self._shards or ((self.service, 1.0),)
         return tuple(Mirror(name, self.endpoint, self.share * share, self.policy) for name, share in shards)
@@ -141,7 +141,7 @@ class CallPolicy:
     """Whether a cancellation is sent to the callee when the caller stops waiting."""
     in_transaction: bool = False
     """Whether the call uses the connection of its caller's open transaction, and so needs no worker at the server."""
-    _table: str = ""
+    table: str = ""
     """The table of the store that the call reads or writes. Equal keys in different tables are different data."""
     job: str = ""
     """The kind of job that a call to a queue publishes: the name of an endpoint of its consumers."""
@@ -149,7 +149,7 @@ class CallPolicy:
     """The highest rate of each request and response, in bits per second; None if only the network limits it."""
     leaves_silently: bool = False
     """Whether the caller keeps its connection open after a timeout, so that no server can notice that it has left."""
-    _from_region: str = ""
+    from_region: str = ""
     """The region whose instances make the call, if those in other regions do not."""
     to_region: str = ""
     """The region whose instances get the deliveries of a broker, if those in other regions do not."""
@@ -215,4 +215,4 @@ class CallPolicy:
     @property
     def mirrored_to(self) -> list[tuple[str, str]]:
         """The service and endpoint of everything that gets copies of the call."""
-        return [(part.service, part.endpoint) for part in self.mirror._parts] if self.mirror else []
+        return [(part.service, part.endpoint) for part in self.mirror.parts] if self.mirror else []

@@ -253,7 +253,7 @@ class Tcp(Settings):
         also=("tcp syn linear timeouts",),
     )
     tail_loss_probe: bool = setting("flag", "the first retransmission of data does not double the timeout", True)
-    _processes: int = 1
+    processes: int = 1
     """The processes of a client that each have their own connections. The pool's sizes are the sums for all."""
 
     @property

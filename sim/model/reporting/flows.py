@@ -18,7 +18,7 @@ def message_flows(services: Sequence[Service]) -> dict[str, list[FlowName]]:
         for one in service.consumes:
             backlog = one.backlog(service.name)
             queues[backlog] = Endpoint(one.broker, one.queue)
-            handlers.setdefault(backlog, []).append([Endpoint(service.name, name) for name in one._endpoints])
+            handlers.setdefault(backlog, []).append([Endpoint(service.name, name) for name in one.endpoints])
     return {
         backlog: [FlowName(str(queues[backlog]), ends) for ends in zip(*by_service, strict=True)]
         for backlog, by_service in handlers.items()

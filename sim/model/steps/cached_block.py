@@ -66,7 +66,7 @@ class CachedBlock(Step):
 
     @property
     def cache(self) -> CacheName:
-        return CacheName(self.ask.service, self.ask.policy._table, self.refill_s)
+        return CacheName(self.ask.service, self.ask.policy.table, self.refill_s)
 
     @property
     def is_refilled(self) -> bool:
@@ -75,7 +75,7 @@ class CachedBlock(Step):
 
     @property
     def entries(self) -> EndpointName:
-        return entries_name(self.ask.service, self.ask.policy._table)
+        return entries_name(self.ask.service, self.ask.policy.table)
 
     @property
     def weights(self) -> tuple[float, float, float]:

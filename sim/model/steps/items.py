@@ -53,7 +53,7 @@ def batched_handlers(services: Iterable[Service]) -> Iterator[tuple[EndpointName
     """Yield each endpoint and each pool of channel workers that runs batches, with their size."""
     for service in services:
         for one in (one for one in service.consumes if one.how.batch):
-            yield from (((service.name, endpoint), one.how.batch_size) for endpoint in one._endpoints)
+            yield from (((service.name, endpoint), one.how.batch_size) for endpoint in one.endpoints)
         yield from (((service.name, pool.name), pool.batch.size) for pool in service.workers if pool.batch)
 
 

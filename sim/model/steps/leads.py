@@ -24,7 +24,7 @@ class Leads(Step):
     key: str
     lease_s: float
     election: str
-    _region: str = ""
+    region: str = ""
     """The region whose instances take part, if each region elects its own leader."""
 
     can_fail = True

@@ -58,7 +58,7 @@ class CoroutineForm(StepForm):
 
     def resolve(self, scope: Any) -> Any:
         with inside("coroutine"):
-            return scope._processes.coroutine(self.coroutine)
+            return scope.processes.coroutine(self.coroutine)
 
 
 def coroutines_in(written: Any) -> set[str]:

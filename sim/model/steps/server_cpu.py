@@ -63,7 +63,7 @@ def stated_costs(model: Model) -> dict[EndpointName, dict[int, CallCost]]:
     """Return the different values of `server_cpu` with which each endpoint is called, by their `cost_key`."""
     found: dict[EndpointName, dict[int, CallCost]] = {}
     for call in (call for service in model.services for call in calls_in(service.steps)):
-        for one in (call, *(call.policy.mirror._parts if call.policy.mirror else ())):
+        for one in (call, *(call.policy.mirror.parts if call.policy.mirror else ())):
             if isinstance(policy := one.policy, CostedPolicy):
                 cost = CallCost(policy.server_cpu, policy.each_s)
                 found.setdefault((one.service, one.endpoint), {})[policy.cost_key] = cost

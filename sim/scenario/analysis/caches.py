@@ -76,7 +76,7 @@ def _blocks(model: Model) -> dict[EndpointName, CachedBlock]:
 
 def _cache_name(edge: AnalysedCallEdge, known: Container[EndpointName]) -> tuple[str, EndpointName]:
     """Return the key of an edge in `Hits`: the caller and the callee, or the entries if it reads a `known` block's."""
-    entries = entries_name(edge.service, edge.policy._table)
+    entries = entries_name(edge.service, edge.policy.table)
     return edge.caller, entries if edge.endpoint == "get" and entries in known else edge.callee
 
 
@@ -132,7 +132,7 @@ def _shared_caches(model: Model) -> dict[tuple[str, EndpointName], CacheSize]:
 def _copy_count(model: Model, store: str) -> int:
     """Return how many independent copies of a shared cache are filled. Each is assumed to get an equal share."""
     servers = next(service for service in model.services if service.name == store)
-    if not servers._is_per_region:
+    if not servers.is_per_region:
         return 1
     region_of = {node.name: node.region for node in model.nodes}
     callers = (one for one in model.services if any(call.service == store for call in calls_in(one.steps)))

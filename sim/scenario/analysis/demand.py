@@ -154,7 +154,7 @@ class ModelFlows:
                 yield (
                     edge,
                     executions,
-                    self.times.mean_steps_duration_s(endpoint[0], step.steps, region=edge.policy._from_region),
+                    self.times.mean_steps_duration_s(endpoint[0], step.steps, region=edge.policy.from_region),
                 )
 
     def busiest_share(self, edge: AnalysedCallEdge, callers: InstanceLocations) -> np.ndarray:

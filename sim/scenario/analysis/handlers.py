@@ -170,14 +170,14 @@ def source_edges(
             name,
             f"source {name}",
             *target,
-            replace(policy, _from_region=regions[target[0]]) if target[0] in regions else policy,
+            replace(policy, from_region=regions[target[0]]) if target[0] in regions else policy,
             share,
             missed * analyse_call_with_retries(failing[target], policy).attempts,
         )
         for target, share in mix.items()
         for missed in [share * (1.0 - hits.get((name, target), 0.0))]
     ]
-    for copies in policy.mirror._parts if policy.mirror else ():
+    for copies in policy.mirror.parts if policy.mirror else ():
         share = copies.share * sum(mix.values())
         edges.append(
             AnalysedCallEdge(name, f"source {name}", copies.service, copies.endpoint, copies.policy, share, share)
@@ -226,7 +226,7 @@ class _DemandAccumulator:
             * analyse_call_with_retries(self.failing[edge.callee], call.policy).attempts
         )
         self.handler.edges += self.jobs.deliveries(call.callee, call.policy.job, reached, self.failing)
-        for mirror in call.policy.mirror._parts if call.policy.mirror else ():
+        for mirror in call.policy.mirror.parts if call.policy.mirror else ():
             self.add_call(Call(mirror.service, mirror.endpoint, mirror.policy), reached * mirror.share)
 
     def cache_miss_share(self, call: Call) -> float:

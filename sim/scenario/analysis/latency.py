@@ -136,7 +136,7 @@ class UncontendedLatency:
     def mean_attempt_s(self, caller: InstanceLocations, callee: EndpointName, policy: CallPolicy) -> float:
         """Return the mean of `attempt_latency` over the callers that make the call."""
         means_s = self.attempt_latency(caller, callee, policy).mean
-        is_calling = self.routing.is_in_region(caller, policy._from_region) if policy._from_region else None
+        is_calling = self.routing.is_in_region(caller, policy.from_region) if policy.from_region else None
         return float(means_s[is_calling].mean() if is_calling is not None and is_calling.any() else means_s.mean())
 
     def _attempt_moments(

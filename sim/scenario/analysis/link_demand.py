@@ -89,7 +89,7 @@ def _messages_of(model: Model, traffic: TrafficFlows, times: UncontendedLatency,
             each = attempts * followers * pairs / (len(pairs) * (len(pairs) - 1))
             yield _Messages(callee, callee, 8.0 * times.sizes[edge.callee][0] * each)
         callers = weights[edge.client] if caller is None else np.array([*model.sources[caller].sites.values()] or [1.0])
-        callers = times.routing.caller_shares(callers, locations, edge.policy._from_region)
+        callers = times.routing.caller_shares(callers, locations, edge.policy.from_region)
         each = callers[:, None] * times.routing.instance_shares(locations, edge.callee, callee, edge.policy) * attempts
         each[same_node_mask(locations, callee)] = 0.0
         request_bytes, response_bytes = times.sizes[edge.callee]

@@ -74,4 +74,4 @@ def attempt_shares(
     if reached.ndim == 1:
         return reached
     callers = work[edge.client] if source is None else np.array([*model.sources[source].sites.values()] or [1.0])
-    return np.asarray(times.routing.caller_shares(callers, locations, edge.policy._from_region) @ reached)
+    return np.asarray(times.routing.caller_shares(callers, locations, edge.policy.from_region) @ reached)

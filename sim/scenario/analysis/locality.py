@@ -41,12 +41,12 @@ class InstanceRouting:
         self._edge_sites = {paths.number[node.site] for node in model.nodes if node.is_edge}
         self._entered = regional_entries(model) & (looked_up | model.listed_across_regions)
         self._looked_up, self._public = looked_up, model.public_entries
-        self._outside_site = paths.number.get(model.network._outside_site)
+        self._outside_site = paths.number.get(model.network.outside_site)
         self._served_nearby = {
             (service.name, endpoint.name)
             for service in model.services
             for endpoint in service.endpoints
-            if service._is_per_region or endpoint.role == NEAREST_ROLE
+            if service.is_per_region or endpoint.role == NEAREST_ROLE
         }
         """The endpoints of stores at which each caller uses only its nearest region."""
 

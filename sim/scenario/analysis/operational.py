@@ -299,7 +299,7 @@ class OperationalAnalysis:
         else:
             source = self.model.sources[number_of]
             locations, callers = self.times.client_locations(source), np.array([*source.sites.values()] or [1.0])
-        callers = self.times.routing.caller_shares(callers, locations, edge.policy._from_region)
+        callers = self.times.routing.caller_shares(callers, locations, edge.policy.from_region)
         return CallLoad(
             caller=edge.caller,
             callee=f"{edge.service}.{edge.endpoint}",

@@ -16,7 +16,7 @@ def fill_region_shares(model: Model) -> None:
     """Set the weights of each `ByRegion` step, in place, to the shares of its endpoint's requests."""
     steps = [
         ((service.name, endpoint.name), step)
-        for service in (model.services if model._regional_copies else ())
+        for service in (model.services if model.regional_copies else ())
         for endpoint in service.endpoints
         for step in walk_steps(endpoint.steps)
         if isinstance(step, ByRegion)

@@ -238,9 +238,9 @@ def _consumer_stations(flows: ModelFlows) -> Iterator[tuple[QueueingStation, np.
                     once_s = times.mean_steps_duration_s(
                         edge.service, steps, how.batch_size, region=edge.policy.to_region
                     )
-                slots = how._slots / how.most_batches if how.most_batches else how.batch_size  # of one run
+                slots = how.slots / how.most_batches if how.most_batches else how.batch_size  # of one run
                 held += np.nan_to_num(traffic.attempts_per_request(number), nan=0.0) * once_s * slots
-        consumers = most // max(how._slots for _, how in readers.values())
+        consumers = most // max(how.slots for _, how in readers.values())
         yield QueueingStation("queue", queue, most), held * consumers * busiest_consumer_share(flows, queue, consumers)
 
 

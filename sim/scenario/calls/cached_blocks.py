@@ -47,7 +47,7 @@ class CachedBlockResolver:
             Call(
                 store,
                 command,
-                replace(self._scope.direct_policy(store, command), _table=table),
+                replace(self._scope.direct_policy(store, command), table=table),
                 optional=True,
                 _is_internal=True,
             )

@@ -78,7 +78,7 @@ class CallerScope:
         self.findings = findings
         self._shards = ShardResolver(self, callees, findings)
         self._keys = KeyResolver(self, callees, self._shards)
-        self._processes = ProcessResolver(self)
+        self.processes = ProcessResolver(self)
         self._blocks = CachedBlockResolver(name, self, callees, policies.caches)
         self._check_calls()
 
@@ -118,7 +118,7 @@ class CallerScope:
     def _cached_call(self, step: Call, store: str) -> Step:
         params = step.policy.filters["cache"][0].params
         ask, keep = (Call(store, operation, self.direct_policy(store, operation), True) for operation in ("get", "set"))
-        policy = replace(step.policy, filters=without_cache(step.policy.filters), _from_region=self.regions.branch)
+        policy = replace(step.policy, filters=without_cache(step.policy.filters), from_region=self.regions.branch)
         parts = ask, replace(step, policy=policy), keep, params["ttl"] or None
         protection = CacheProtection.from_parameters(params)
         return Cached(*parts) if protection is None else ProtectedCached(*parts, protection)
@@ -167,9 +167,9 @@ class CallerScope:
     def policy(self, service: str, endpoint: str, inline: CallPolicyForm) -> CallPolicy:
         policy = self.policies.for_call(self.name, self.caller, service, endpoint, inline)
         if self.regions.branch:
-            policy = replace(policy, _from_region=self.regions.branch)
+            policy = replace(policy, from_region=self.regions.branch)
         if table := self._keys.table_in(service):
-            policy = replace(policy, _table=table)
+            policy = replace(policy, table=table)
         if service not in self.connected_stores:
             return policy
         held = self.policies.for_call(self.name, self.caller, service, "write", CallPolicyForm()).filters.get("limit")

@@ -348,5 +348,5 @@ def iter_calls_with_policies(
     calls += [(("traffic", one.name), (to.service, to.endpoint), one.policy) for one in sources for to in one.targets]
     yield from calls
     for caller, _, policy in calls:
-        for mirror in policy.mirror._parts if policy.mirror else ():
+        for mirror in policy.mirror.parts if policy.mirror else ():
             yield caller, (mirror.service, mirror.endpoint), mirror.policy

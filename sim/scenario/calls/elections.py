@@ -56,7 +56,7 @@ def resolve_elections(form: ScenarioForm, services: Iterable[Service], findings:
     electing = {service.name: service for service, step in needed if isinstance(step, Leads)}
     pinned = {name: _pinned_leader(form, name, electing.values(), findings) for name in electing}
     return tuple(
-        Election(name, step.key, step.store, step.lease_s, step._region, pinned.get(step.key))
+        Election(name, step.key, step.store, step.lease_s, step.region, pinned.get(step.key))
         for name, step in found.items()
     )
 

@@ -35,5 +35,5 @@ def _summed_connections(tcp: Tcp, processes: int) -> Tcp:
         max_connections=tcp.max_connections and min(tcp.max_connections * processes, MAX_COUNT),
         max_idle=tcp.max_idle and min(tcp.max_idle * processes, MAX_COUNT),
         min_connections=min(tcp.min_connections * processes, MAX_PREOPENED),
-        _processes=processes,
+        processes=processes,
     )

@@ -54,7 +54,7 @@ def resolve_consumed_queues(
         settings = {key: value for key, value in values.items() if key != "endpoint"}
         for region, (broker, queue) in queues.items():
             how = _consumer_settings(form, reference, settings, callees.brokers[broker], findings)
-            found.append(_for_shard(Consumption(broker, queue, endpoint, how, _region=region), name, callees))
+            found.append(_for_shard(Consumption(broker, queue, endpoint, how, region=region), name, callees))
     return tuple(found)
 
 
@@ -62,8 +62,8 @@ def with_regional_consumers(service: Service, placement: Placement) -> Service:
     """Return a service that names the instances which consume each copy of a broker. All versions must be placed."""
 
     def placed(consumed: Consumption) -> Consumption:
-        inside = (one.name for one in service.all_instances if placement.nodes[one.node].region == consumed._region)
-        return replace(consumed, _instances=tuple(inside)) if consumed._region else consumed
+        inside = (one.name for one in service.all_instances if placement.nodes[one.node].region == consumed.region)
+        return replace(consumed, _instances=tuple(inside)) if consumed.region else consumed
 
     return replace(service, consumes=tuple(map(placed, service.consumes))) if service.consumes else service
 
@@ -76,7 +76,7 @@ def _for_shard(consumed: Consumption, service: str, callees: EndpointDirectory) 
     if getattr(how, "group", None):
         how = replace(how, group=how.group + service.removeprefix(shard_map.name))
     share = float(shard_map.data_shares()[shard_map.shards.index(service)])
-    return replace(consumed, how=how, shard_of=shard_map.name, _share=share)
+    return replace(consumed, how=how, shard_of=shard_map.name, share=share)
 
 
 def _consumer_settings(
@@ -188,7 +188,7 @@ def _with_consumers(form: ScenarioForm, broker: Service, services: Sequence[Serv
         consumers_of.setdefault(consumption.queue, []).append((reader, consumption))
     for endpoint in broker.endpoints:
         consumers, written = consumers_of.get(endpoint.name, []), group_of(form.given, broker.name)
-        is_named = f"{broker.name}.{endpoint.name}" in named or any(one._region for _, one in consumers)
+        is_named = f"{broker.name}.{endpoint.name}" in named or any(one.region for _, one in consumers)
         is_named |= f"{written}.{endpoint.name}" in named and bool(len(findings))  # its consumer has an error
         if not is_named and endpoint.name not in last_resorts and endpoint.name not in published:
             text = "no service publishes or consumes its messages"
@@ -235,7 +235,7 @@ def _check_shards_consume_alone(
 
 
 def _delivery_policy(consumed: Consumption) -> CallPolicy:
-    return replace(DELIVERY_POLICY, to_region=consumed._region) if consumed._region else DELIVERY_POLICY
+    return replace(DELIVERY_POLICY, to_region=consumed.region) if consumed.region else DELIVERY_POLICY
 
 
 def _with_deliveries(
@@ -245,7 +245,7 @@ def _with_deliveries(
     counts = [(len(one.consumers_among(service.instances)) or 1, one.how) for service, one in consumers]
     shares = broker.deliveries(endpoint.name, counts)
     shares = [
-        ((one._share if one.shard_of else share) / one.how.batch_size, most)
+        ((one.share if one.shard_of else share) / one.how.batch_size, most)
         for (_, one), (share, most) in zip(consumers, shares, strict=True)
     ]
     calls = [Call(service.name, one.endpoint, _delivery_policy(one)) for service, one in consumers]

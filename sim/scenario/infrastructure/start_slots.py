@@ -172,7 +172,7 @@ class StandbySlotPlanner:
         if not (group.growth.per or any(self._form.services[name].scaled_regions for name in group.services)):
             return [group]
         return [
-            replace(group, nodes=tuple(node for node in group.nodes if node.region == region), _region=region or "")
+            replace(group, nodes=tuple(node for node in group.nodes if node.region == region), region=region or "")
             for region in dict.fromkeys(node.region for node in group.nodes)
         ]
 

@@ -42,7 +42,7 @@ def with_user_latencies(
         except MistakeError as error:
             findings.add(written, ("latency",), error.text, ("network",))
         zone = None if source.regions else (source.zone or _UNPLACED_USERS) + suffix
-        moved.append(replace(source, zone=zone, _site_suffix=suffix, from_site=source.zone or ""))
+        moved.append(replace(source, zone=zone, site_suffix=suffix, from_site=source.zone or ""))
     if not suffixes:
         return tuple(sources), network
     left = {site for one in sources for site in one.sites} - {site for one in moved for site in one.sites}

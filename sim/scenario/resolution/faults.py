@@ -53,7 +53,7 @@ def fault_targets(
     clients_in = {
         group.name: _client_location(group.from_site or group.site, group.region, placement.sites)
         for group in client_groups
-        if group.site and group.site != network._outside_site
+        if group.site and group.site != network.outside_site
     }
     world = placement.nodes, placement.pools, placement.instances
     dialled |= added.looked_up

@@ -51,9 +51,9 @@ def check_named_keys(
     form: ScenarioForm, services: Sequence[Service], sources: Sequence[Source], findings: Findings
 ) -> None:
     """Note each named key that no step on the way of its requests selects."""
-    for source in (source for source in sources if source._named_keys and not len(findings)):
+    for source in (source for source in sources if source.named_keys and not len(findings)):
         steps = (visit.step for visit in steps_with_keys(source, handlers_of(services)))
         used = {source.main_key, *(step.name for step in steps if isinstance(step, UseKey))}
-        for name, _ in source._named_keys:
+        for name, _ in source.named_keys:
             text = f"no step that these requests reach selects it; write by: {name} in one, or remove it"
             findings.record_setting_effect(form, ("traffic", source.name, "keys", name), name in used, text)

@@ -236,11 +236,11 @@ def _resolve_model(shards: ShardPlan, variant: str, findings: Findings, risks: N
         directories=tuple(added.directories),
         probes=(*added.probes, *(probe for health in checks for probe in health.probes)),
         checks=applicable_invariants(form, services),
-        _regional_copies=shards.copies,
+        regional_copies=shards.copies,
         public_entries=tuple(sorted(public_entries(form))),
         long_run=form.run.long_run,
     )
-    if model._regional_copies and not findings.removed:  # an incomplete model cannot be analysed
+    if model.regional_copies and not findings.removed:  # an incomplete model cannot be analysed
         from sim.scenario.analysis.region_shares import fill_region_shares  # a plain run does not load the analysis
 
         fill_region_shares(model)
@@ -333,7 +333,7 @@ def _resolve_endpoints(
         has_transfers = can_be_large or service.forwards_sizes or bool(scope.callees.processes)
         return Endpoint(
             endpoint,
-            handler(scope._processes.handler(endpoint, definition.steps), has_transfers),
+            handler(scope.processes.handler(endpoint, definition.steps), has_transfers),
             mean_bytes(request),
             mean_bytes(response),
             _unsized=_unsized(definition, service) if scope.callees.processes else None,

@@ -63,7 +63,7 @@ def resolve_source(
         name=name,
         arrivals=form.arrivals if load == 1.0 else form.arrivals.scaled(load),
         keys=form.main_keys,
-        _named_keys=tuple(form.keys.items()),
+        named_keys=tuple(form.keys.items()),
         main_key=form.main_key_name,
         has_workload=form.workload is not None,
         _fields=tuple(form.fields.items()),
@@ -80,7 +80,7 @@ def resolve_source(
         slo_latency_s=form.slo.latency if form.slo else None,
         slo_availability=form.slo.availability if form.slo else None,
         slo_period_s=form.slo.per if form.slo else None,
-        _groups_per_region=1 if regions and _counts_own_requests(policy) else RESOLVERS,
+        groups_per_region=1 if regions and _counts_own_requests(policy) else RESOLVERS,
     )
 
 
@@ -136,7 +136,7 @@ def _targets_of(reference: str, share: float, form: TrafficForm, callees: Endpoi
     regions = (form.from_ and form.from_.region) or {}
     if name in callees.copies and regions and regions.keys() <= callees.copies[name].keys():
         return [
-            replace(target, _region=region)
+            replace(target, region=region)
             for region, part in regions.items()
             if part > 0.0
             for target in _targets_of(in_region(reference, callees.copies, region), share * part, form, callees)

@@ -34,7 +34,7 @@ def with_reachable_clients(
     pairs = [] if network.routed else [pair for other in sorted(node_sites) for pair in ((site, other), (other, site))]
     links = dict(network.links) | dict.fromkeys(pairs, Link(Constant(0.0)))
     moved = tuple(replace(source, zone=site) if source.name in unplaced else source for source in sources)
-    return moved, replace(network, links=links, _outside_site=site)
+    return moved, replace(network, links=links, outside_site=site)
 
 
 def _has_fault_that_reaches(form: ScenarioForm, sources: Collection[str]) -> bool:

@@ -101,7 +101,7 @@ def _check_connections(
     """Warn about the connection settings of a service that no client reaches over TCP, since they have no effect."""
     calls = [(call.service, call.policy) for service in services for call in calls_in(service.steps)]
     calls += [(target.service, source.policy) for source in sources for target in source.targets]
-    calls += [(part.service, policy) for _, policy in calls if policy.mirror for part in policy.mirror._parts]
+    calls += [(part.service, policy) for _, policy in calls if policy.mirror for part in policy.mirror.parts]
     dialled = {service for service, policy in calls if isinstance(policy.transport, Tcp)}
     held = {target.service for source in sources if source.long_lived for target in source.targets}
     held |= {name for source in sources if source.long_lived for name in source.long_lived.upstreams}

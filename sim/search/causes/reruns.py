@@ -96,7 +96,9 @@ class Reruns:
         self.expectations = (*diagnosis.results.origin.expectations, *scenario.expectations)
         outline, runs = diagnosis.results.models[name], diagnosis.results.of(name)
         model = replace(scenario.models[self.variant], run=replace(outline.run, record="none", warmup_auto=False))
-        self.actual = Counterfactual((), scenario, model, {run.replication: run for run in runs}, diagnosis._on_chain)
+        self.actual = Counterfactual(
+            (), scenario, model, {run.replication: run for run in runs}, diagnosis.chain_resources
+        )
         self.actual.outline = outline
         self.amounts = {run.replication: self.harm.amount(run, outline) for run in runs}
         self.typical = diagnosis.typical.replication

@@ -120,9 +120,9 @@ def _price_of_winner(own: DesignTrial, searches: Sequence[_ConfirmedSearch]) -> 
     """Return what the winner's scorecard shows to be worse than in the file, apart from the cost."""
     winner = next((search.winner for search in reversed(searches) if search.winner is not None), None)
     trial = None if winner is None else searches[0].trials.trials.get(winner)  # with the file's values of the unknowns
-    if not (trial and trial._readings and own._readings):
+    if not (trial and trial.readings and own.readings):
         return ()
-    verdict = judge(own._readings, trial._readings, confidence=None)
+    verdict = judge(own.readings, trial.readings, confidence=None)
     return tuple(verdict.clause(cell) for cell in verdict.possible_losses if cell.topic != "cost")
 
 

@@ -93,13 +93,13 @@ class DesignTrial:
     """Why the first runs give no value for the metric of a claim, or "" if they give one."""
     instability: str = ""
     """Why a run failed although it met the claims, such as `it does not recover`."""
-    _readings: VariantReadings | None = field(default=None, kw_only=True, repr=False)
+    readings: VariantReadings | None = field(default=None, kw_only=True, repr=False)
     """The figures of the first run, which all designs make on the same requests."""
     beyond_runs: Sequence[Claim] = field(default=(), kw_only=True)
     """The claims for which the runs see too few faults."""
     _long_run: tuple[ClaimJudgement, ...] = field(default=(), kw_only=True)
     """The judgements of those claims, once the design has had its long run."""
-    _waiting: Replications | None = field(default=None, kw_only=True, repr=False)
+    waiting: Replications | None = field(default=None, kw_only=True, repr=False)
     """The first run, as long as the design needs a long run and has not had it."""
 
     @cached_property
@@ -197,9 +197,9 @@ class DesignTrials:
                     trial.cost, trial.events = design_cost(runs, trial.outline), max(run.events for run in runs)
                     trial.unmeasured = _unmeasured_claim_reason(self.claims, runs, trial.outline)
                     results = Replications({runs[0].variant: trial.outline}, runs, 0.0)
-                    trial._readings = read_variant(results, runs[0].variant)
+                    trial.readings = read_variant(results, runs[0].variant)
                     trial.beyond_runs = long_run_claims(self.claims, trial.model, runs)
-                    trial._waiting = results if trial.beyond_runs else None
+                    trial.waiting = results if trial.beyond_runs else None
                 trial.excesses += [self.excess_of(run, trial) for run in runs]
 
             self.budget.run([trial.model for trial in undecided], range(first, stop), take, self.reserve)
@@ -208,14 +208,14 @@ class DesignTrials:
 
     def _judge_long_run(self, trial: DesignTrial) -> None:
         """Give a trial the long run that it needs, unless its runs speak against it. Raises: BudgetSpentError."""
-        if trial._waiting is None or not self._awaits_long_run(trial):
+        if trial.waiting is None or not self._awaits_long_run(trial):
             return
-        results = with_long_run(trial._waiting, self.budget.long_run(trial.model, self.claims, reserve=self.reserve))
+        results = with_long_run(trial.waiting, self.budget.long_run(trial.model, self.claims, reserve=self.reserve))
         trial._long_run = tuple(judge_claim(results, claim, results.variants[0]) for claim in trial.beyond_runs)
-        trial._waiting = None
+        trial.waiting = None
 
     def passes(self, trial: DesignTrial) -> bool:
-        if trial._waiting is not None or any(judged.status != "holds" for judged in trial._long_run):
+        if trial.waiting is not None or any(judged.status != "holds" for judged in trial._long_run):
             return False
         return bool(trial.excesses) and not trial.is_rejected and trial.excess_interval()[1] < self.threshold
 
@@ -247,7 +247,7 @@ class DesignTrials:
         return bool(trial.excesses) and not self._awaits_long_run(trial)
 
     def _awaits_long_run(self, trial: DesignTrial) -> bool:
-        return trial._waiting is not None and not trial.is_rejected and trial.excess < self.threshold
+        return trial.waiting is not None and not trial.is_rejected and trial.excess < self.threshold
 
     def _is_decided(self, trial: DesignTrial) -> bool:
         return self.passes(trial) or self.fails_clearly(trial) or trial.is_open_in_long_run

@@ -269,7 +269,7 @@ class FaultTargetIndex:
     def sites_of(self, name: str) -> list[str]:
         """Return the link endpoints that a name refers to: itself and, for a zone, its racks and its clients' sites."""
         racks = () if self.network.routed else (node.site for node in self.nodes.values() if node.zone == name)
-        origins = ((site, site.removesuffix(one._site_suffix)) for one in self.sources.values() for site in one.sites)
+        origins = ((site, site.removesuffix(one.site_suffix)) for one in self.sources.values() for site in one.sites)
         users = () if self.network.routed else (site for site, origin in origins if origin == name)
         return list(dict.fromkeys([name, *racks, *users]))
 

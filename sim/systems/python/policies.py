@@ -157,7 +157,7 @@ class _BalancerHooks:
     """The balancers of one class in one run. The methods take the arguments of `sim.kernel.state.hooks.HOOK`."""
 
     def __init__(self, kind: type[_PythonPolicy], env: Environment) -> None:
-        self._kind, self._env, self._columns = kind, env, env.tables._columns
+        self._kind, self._env, self._columns = kind, env, env.tables.columns
         self._clients: list[tuple[Balancer, list[Server]]] = []
         self._hears = class_of(kind.definition).on_response is not Balancer.on_response
 
@@ -223,7 +223,7 @@ class _PythonLimit(_PythonHooks, CompiledLimit):
 
     @classmethod
     def _callbacks(cls, env: Environment) -> dict[str, Callable[..., int]]:
-        columns, limits = env.tables._columns, list[Limit]()
+        columns, limits = env.tables.columns, list[Limit]()
 
         def limit_of(task: int, cell: int) -> Any:
             word = columns.cell_client[cell]

@@ -239,7 +239,7 @@ class RaftMember(Daemon):
         self.raft.step(message)
         self.process_ready()
         if isinstance(message, Heartbeat) and message.term == self.raft.term:
-            self._heartbeats.receive_commit(message._commit)
+            self._heartbeats.receive_commit(message.commit)
 
     def _wake(self) -> None:
         self._armed_s = inf
@@ -313,7 +313,7 @@ class RaftMember(Daemon):
         if not (isinstance(message, Heartbeat) and self.is_leader and message.term == self.raft.term):
             return message
         commit = self._heartbeats.commit_for(message.receiver)
-        return Heartbeat(message.sender, message.receiver, message.term, message.sent_tick, _commit=commit)
+        return Heartbeat(message.sender, message.receiver, message.term, message.sent_tick, commit=commit)
 
     def _arm_timer(self) -> None:
         due_s = self._ticker.due_s(self.raft.due_tick)

@@ -38,7 +38,7 @@ class Strategy(HookPlugin):
         from sim.engine.lifecycle.pods import ReplicaSet  # reading a scenario needs no engine
 
         self.cluster, self.service, self.params = cluster, service.name, rollout.by.params
-        before, version = service.versions[rollout._number - 1 : rollout._number + 1]
+        before, version = service.versions[rollout.number - 1 : rollout.number + 1]
         slots = cluster.pods.current[service.name].slots if version.instances else version.own_spare[before.canaries :]
         self.new = ReplicaSet(service, version, slots)
         self.canaries = ReplicaSet(service, version, version.own_spare[: before.canaries], is_canary=True)
@@ -81,7 +81,7 @@ class Rollout(Component):
     service: str
     at_s: float
     by: PluginChoice
-    _number: int = 1
+    number: int = 1
     """The position of its version among those of the service, of which the original is 0."""
     equal_versions: tuple[int, ...] = ()
     """In a rollback, the earlier versions that it restores."""
@@ -120,7 +120,7 @@ class Rollout(Component):
         cluster.env.on_episode_edge()
 
     def _create_strategy(self, cluster: Cluster, service: Service) -> Strategy:
-        before = service.versions[self._number - 1]
+        before = service.versions[self.number - 1]
         if before.canaries:
             row, first = cluster._service_row(self.service), len(service.all_instances) - len(before.new_instances)
             row.canary_start, row.canary_end = first, first + before.canaries

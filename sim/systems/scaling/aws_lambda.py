@@ -86,7 +86,7 @@ class Lambda(Scaler):
         is_first = 0 in self._ordinals  # it sets up the kernel's rows for all regions
         if is_first:
             self._add_slots(row)
-        self._slots = function_slots(tables.state, row)
+        self.slots = function_slots(tables.state, row)
         if self.queues:
             self._backlog, self._allowed_starts = Backlog(cluster, service), _FIRST_POLLERS
             self.repeat(self._poll_queues, _POLL_S, "event source")
@@ -125,7 +125,7 @@ class Lambda(Scaler):
 
     def _in_state(self, *states: int) -> list[int]:
         """Return the ordinals of the platform's instances that are in one of these states."""
-        return [int(one) for one in self._ordinals[np.isin(self._slots["state"][self._ordinals], states)]]
+        return [int(one) for one in self._ordinals[np.isin(self.slots["state"][self._ordinals], states)]]
 
     def _add_rate_limit(self) -> None:
         """Append one token bucket, which all instances of a platform share, to the service's own limits.
@@ -147,7 +147,7 @@ class Lambda(Scaler):
         state["limit"][first_limit:][:count] = state["limit"][service.limits :][:count]
         state.limit[first_limit + count].hook[:] = [hooks[name] for name in TokenBucket.hooks]
         service.limits, service.limit_count = first_limit, count + 1
-        cells, regions = state["cell"], self._slots["region"].tolist()
+        cells, regions = state["cell"], self.slots["region"].tolist()
         records = {region: store_in_arena(state, bucket) for region in dict.fromkeys(regions)}
         for ordinal, instance in enumerate(instances):
             row = first_cell + ordinal * (count + 1)
@@ -166,7 +166,7 @@ class Lambda(Scaler):
         self._allowed_starts = min(self._allowed_starts + _POLLERS_PER_S * _POLL_S, _FIRST_POLLERS)
         if not (wanted := self._backlog.concurrency()):
             return
-        cluster, states = self.cluster, self._slots["state"]
+        cluster, states = self.cluster, self.slots["state"]
         for ordinal in self._in_state(STOPPING):
             self._release_if_off(ordinal)
         started = (self._names[ordinal] for ordinal in self._in_state(ON))
@@ -180,7 +180,7 @@ class Lambda(Scaler):
         """Stop the instances beyond `min` that have had no request for `idle`."""
         now_s, state = self.cluster.env.now, self.cluster.env.tables.state
         for ordinal in self._in_state(ON, STOPPING):
-            slot = self._slots[ordinal]
+            slot = self.slots[ordinal]
             invocations, used_s = self._last_use.get(ordinal, (NONE, now_s))
             if slot.state == STOPPING:
                 self._release_if_off(ordinal)
@@ -196,15 +196,15 @@ class Lambda(Scaler):
         return self._backlog.concurrency() >= len(self._in_state(ON))
 
     def _stop_instance(self, ordinal: int) -> None:
-        self._slots[ordinal].state = STOPPING
+        self.slots[ordinal].state = STOPPING
         self._last_use.pop(ordinal, None)
         self.cluster.stop_instance(self._names[ordinal])
         self.cluster.env.call_later(0.0, self._release_if_off, ordinal)
 
     def _release_if_off(self, ordinal: int) -> None:
         """Let requests start an instance again once it has terminated."""
-        if self._slots[ordinal].state == STOPPING and self.cluster.spares.is_off(self._names[ordinal]):
-            self._slots[ordinal].state = OFF
+        if self.slots[ordinal].state == STOPPING and self.cluster.spares.is_off(self._names[ordinal]):
+            self.slots[ordinal].state = OFF
 
 
 def function_services(model: Model) -> frozenset[str]:

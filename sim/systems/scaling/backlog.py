@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 def consumed_queues(cluster: Cluster, service: str) -> list[Consumption]:
     """Return the queues that a service consumes. The autoscaler of one region ignores the copies of the others."""
     region, consumer = region_of_view(cluster), cluster.env.tables.services[service]
-    return [one for one in consumer.consumes if not region or one._region in ("", region)]
+    return [one for one in consumer.consumes if not region or one.region in ("", region)]
 
 
 def reported_messages(gauges: np.ndarray, row: int) -> int:

@@ -53,7 +53,7 @@ class ScalableNodeGroup:
     nodes: tuple[Node, ...]
     services: tuple[str, ...]
     growth: Growth
-    _region: str = ""
+    region: str = ""
     """The region of all its nodes, if it grows only for the pods that may run there."""
 
 
@@ -98,7 +98,7 @@ class ClusterAutoscaler:
 
     def _group_for(self, service: Service, region: str) -> ScalableNodeGroup | None:
         able = (group for group in self._groups if service.name in group.services)
-        able = (group for group in able if not region or group._region in ("", region))
+        able = (group for group in able if not region or group.region in ("", region))
         able = (group for group in able if service.request_cores <= group.nodes[0].cores + SLACK)
         return next((group for group in able if any(node.name in self._pods.absent for node in group.nodes)), None)
 

@@ -150,8 +150,8 @@ class Autoscaling(Component):
     name: str
     service: str
     scaler: PluginChoice
-    _region: str = ""
+    region: str = ""
 
     def start(self, cluster: Cluster) -> None:
-        seen = cast("Cluster", RegionalView(cluster, self.service, self._region)) if self._region else cluster
+        seen = cast("Cluster", RegionalView(cluster, self.service, self.region)) if self.region else cluster
         cluster.components[self.name] = SCALERS[self.scaler.name](seen, self.service, self.scaler.params)

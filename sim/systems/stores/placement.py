@@ -75,7 +75,7 @@ class RegionalCache(PlacedStore, CacheStore):
         return super().server_regions(count, regions)
 
     def serving(self, servers: Service) -> Service:
-        return replace(super().serving(servers), _is_per_region=bool(self.per))
+        return replace(super().serving(servers), is_per_region=bool(self.per))
 
     @property
     def _runs_daemons(self) -> bool:

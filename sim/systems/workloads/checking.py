@@ -139,7 +139,7 @@ class Checker:
             for check in self._cluster.checks:  # those under `invariants:`
                 if check.name == outcome.guarantee and outcome.violations:
                     more = f", and {outcome.violations - 1:,} more violations" if outcome.violations > 1 else ""
-                    check._found.append(f"{self._service} at {outcome.time_s:.6g} s: {outcome.text}{more}")
+                    check.found.append(f"{self._service} at {outcome.time_s:.6g} s: {outcome.text}{more}")
 
 
 def plain_traffic_reaches_code(model: Model) -> bool:

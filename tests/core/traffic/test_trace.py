@@ -99,7 +99,7 @@ def test_rows_in_any_order_give_the_same_requests(path: Path) -> None:
         )
     for trace in traces:
         assert trace.times_s.tolist() == [0.0, 1.0, 3.5]
-        assert [trace.endpoint_names[i] for i in trace.endpoints] == trace._field_values[:, 0].tolist() == list("abc")
+        assert [trace.endpoint_names[i] for i in trace.endpoints] == trace.field_values[:, 0].tolist() == list("abc")
         assert trace.keys.tolist() == trace.sizes_bytes.tolist() == [1, 2, 3]
     assert [len(trace.warnings) for trace in traces] == [0, 1, 1, 1, 1, 1]
     assert traces[1].warnings[0].text == "requests.csv has 1 row out of order, by up to 2.5 s; see line 4"
@@ -124,7 +124,7 @@ def test_times_from_python_must_be_sorted() -> None:
 )
 def test_fields_keep_their_digits(cells: list[str], expected: list[object], separator: str, path: Path) -> None:
     path.write_text("".join(f"{at}{separator}{cell}\n" for at, cell in [("at", "user"), *enumerate(cells)]))
-    assert Trace.build(file=path, column="at", fields={"user": "user"})._field_values[:, 0].tolist() == expected
+    assert Trace.build(file=path, column="at", fields={"user": "user"}).field_values[:, 0].tolist() == expected
 
 
 def test_long_ids_stay_exact_beside_a_missing_one(tmp_path: Path) -> None:
@@ -134,7 +134,7 @@ def test_long_ids_stay_exact_beside_a_missing_one(tmp_path: Path) -> None:
     table.to_json(tmp_path / "ids.jsonl", orient="records", lines=True)
     table.to_parquet(tmp_path / "ids.parquet")
     for file in tmp_path.glob("ids.*"):
-        assert Trace.build(file=file, column="at", fields={"user": "user"})._field_values[:, 0].tolist() == ids
+        assert Trace.build(file=file, column="at", fields={"user": "user"}).field_values[:, 0].tolist() == ids
 
 
 def test_keys_that_differ_in_leading_zeros_stay_apart(path: Path) -> None:

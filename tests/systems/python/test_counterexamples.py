@@ -124,7 +124,7 @@ def test_the_log_has_messages_states_and_faults():
 def test_the_diagram_of_a_violation_shows_its_operations_and_no_others():
     log = sim.run(lab(Replicated(local_reads=True), KeyValue), seed=5, workers=1).events(replication=1)
     requests = [(event.place, event.time_s) for event in select_events(log) if event.place.startswith("clients")]
-    assert requests == [(one.session, one.called_s) for one in log._violation.witnesses]
+    assert requests == [(one.session, one.called_s) for one in log.violation.witnesses]
     assert len(log.table()) > len(select_events(log))
 
 

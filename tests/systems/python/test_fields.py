@@ -226,7 +226,7 @@ def read(name, text, **columns):
     ],
 )
 def test_cells_become_python_values(name, text, values):
-    assert repr(read(name, text, fields={"x": "x"})._field_values[:, 0].tolist()) == repr(values)
+    assert repr(read(name, text, fields={"x": "x"}).field_values[:, 0].tolist()) == repr(values)
 
 
 def test_all_formats_give_the_same_trace():

@@ -78,7 +78,7 @@ class Relay(EffectStep):
         block = program.names.effects.relay_block(
             *Endpoint.parse(program.endpoint), self.store, restart=len(program.rows), **settings
         )
-        if region := self.query.policy._from_region:
+        if region := self.query.policy.from_region:
             program.names.effects.keep_in_region(block, Endpoint.parse(program.endpoint).service, region)
         emit(program, fx.AWAIT_ROWS, block)
         program.emit_sequence([self.query], f"{path}/query", 0)

@@ -83,7 +83,7 @@ class KeyedStep(NamedTuple):
 
 def steps_with_keys(source: Source, handlers: Handlers, target: Target | None = None) -> Iterator[KeyedStep]:
     """Yield the steps that the requests of a traffic class, or of one of its targets, reach; once for each key."""
-    named = dict(source._named_keys)
+    named = dict(source.named_keys)
     visits = [((one.service, one.endpoint), source.keys) for one in ([target] if target else source.targets)]
     visits += [(copy, source.keys) for copy in source.policy.mirrored_to if (copy, source.keys) not in visits]
     seen = set(visits)
@@ -108,7 +108,7 @@ class KeysInUse:
 
     def __init__(self, model: Model) -> None:
         self._sources, self._found = model.sources, dict[tuple[str, Hashable], Keys | None]()
-        for source in (source for source in model.sources if source._named_keys):
+        for source in (source for source in model.sources if source.named_keys):
             for endpoint, step, keys in steps_with_keys(source, handlers_of(model.services)):
                 calls = ((".".join(endpoint), call.callee) for call in step.calls_made())
                 for place in (endpoint, id(step), *calls):

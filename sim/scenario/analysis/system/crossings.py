@@ -92,7 +92,7 @@ def _call_flows(variant: Variant, work_by_source: WorkShares) -> Iterator[_Flow]
     for number, work in work_by_source.items():
         source = model.sources[number]
         for row, attempts in traffic.attempts_of_source(number).items():
-            client, region = traffic.edges[row].client, traffic.edges[row].policy._from_region
+            client, region = traffic.edges[row].client, traffic.edges[row].policy.from_region
             shares = work[client] if client in work else np.array(list(source.sites.values()))
             if region:
                 callers = times.locations[client] if client in work else times.client_locations(source)

@@ -67,7 +67,7 @@ def _written_policies(variant: Variant) -> defaultdict[tuple[str, EndpointName],
         (section, name), origins = call.caller, policy_origins(call)
         client = f"source {name}" if section == "traffic" else str(name)
         found[client, call.callee].append((call.policy, origins))
-        for copy in call.policy.mirror._parts if call.policy.mirror else ():  # a copy keeps only the timeouts
+        for copy in call.policy.mirror.parts if call.policy.mirror else ():  # a copy keeps only the timeouts
             kept = {
                 key: origin for key, origin in origins.items() if key in copy.policy.time_limits or key == "timeout"
             }
@@ -170,7 +170,7 @@ def _describe_consumer(
 def _job_retry_origins(variant: Variant, consumer: str, consumed: Consumption) -> dict[str, str]:
     service = variant.form.services[consumer].given
     written = value_at(service, ("consume",))
-    broker = variant.written_name(consumed.broker) if consumed._region else consumed.broker
+    broker = variant.written_name(consumed.broker) if consumed.region else consumed.broker
     references = (f"{broker}.{consumed.queue}", consumed.queue, broker)
     reference = next((one for one in references if isinstance(written, Mapping) and one in written), "")
     path = ("consume", reference, "retry")

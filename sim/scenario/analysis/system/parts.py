@@ -117,10 +117,10 @@ def unplaced_round_trip_s(variant: Variant) -> float | None:
 
 def describe_users(variant: Variant) -> Iterator[UserSummary]:
     for source, mix in zip(variant.model.sources, variant.analysis.mixes, strict=True):
-        has_no_location = source.zone == variant.model.network._outside_site
+        has_no_location = source.zone == variant.model.network.outside_site
         shares = {} if has_no_location else dict(source.regions) or source.sites
         trips_s = sum(share * _round_trips_s(variant, source, target) for target, share in mix.items())
-        keys = dict(source._named_keys) or ({"key": source.keys} if source.keys else {})
+        keys = dict(source.named_keys) or ({"key": source.keys} if source.keys else {})
         yield UserSummary(
             source.name,
             shares,

@@ -102,7 +102,7 @@ def describe_caches(variant: Variant) -> list[CacheSummary]:
     for directory in variant.model.directories:
         if isinstance(directory.settings, CacheStore) and (store := variant.written_name(directory.name)) not in used:
             is_called = any(edge.service == directory.name for edge in variant.analysis.traffic.edges)
-            if is_called or variant.services[directory.name]._is_per_region:  # otherwise it may only hold locks
+            if is_called or variant.services[directory.name].is_per_region:  # otherwise it may only hold locks
                 found.append(CacheSummary(store, "", "", *_store_scope(variant, store), None, None, False, None, ()))
     return list({(one.store, one.caller, one.cached, one.ttl_s): one for one in found}.values())
 
@@ -110,7 +110,7 @@ def describe_caches(variant: Variant) -> list[CacheSummary]:
 def _store_scope(variant: Variant, store: str) -> tuple[Literal["global", "region"], int]:
     shards = variant.shards[store]
     servers = sum(len(shard.instances) - shard.replicas for shard in shards)
-    return "region" if shards[0]._is_per_region or variant.copy_count(store) > 1 else "global", servers
+    return "region" if shards[0].is_per_region or variant.copy_count(store) > 1 else "global", servers
 
 
 def _origin_caches(variant: Variant) -> Iterator[CacheSummary]:

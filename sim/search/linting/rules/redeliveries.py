@@ -89,7 +89,7 @@ def no_dead_letters(system: LintedSystem) -> Iterator[LintSuspicion]:
     source does not show the redrive policy."""
     for queue in _consumed_queues(system):
         how = queue.consumption.how
-        if queue.settings.max_receives or how._retry or not how.requeues_failures or queue.holds_dead_letters:
+        if queue.settings.max_receives or how.retry_policy or not how.requeues_failures or queue.holds_dead_letters:
             continue
         poisoned = added_step_overrides(system, queue.service.name, queue.consumption.endpoint, POISON)
         if system.scenario.origins.lookup(queue.key) or not poisoned:

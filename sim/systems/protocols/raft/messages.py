@@ -57,12 +57,12 @@ class Heartbeat(LeaderMessage):
     """A leader's heartbeat. The reply echoes `sent_tick`, which is by the leader's clock."""
 
     sent_tick: int = 0
-    _commit: tuple[int, int, float] = field(default=(-1, 0, 0.0), kw_only=True, repr=False, compare=False)
+    commit: tuple[int, int, float] = field(default=(-1, 0, 0.0), kw_only=True, repr=False, compare=False)
     """The epoch, index and offset of the last committed entry that the receiver is known to hold. The host adds it."""
 
     @property
     def _label(self) -> str:
-        return f"heartbeat, commit {self._commit[1]}"
+        return f"heartbeat, commit {self.commit[1]}"
 
 
 @dataclass(frozen=True, slots=True)

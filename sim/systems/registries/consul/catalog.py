@@ -100,7 +100,7 @@ class Catalog:
         """The session of each key that is held."""
         self._delayed_s: dict[str, float] = {}
         self._changed: dict[str, int] = {}
-        self._values: dict[str, tuple[str, int]] = {}
+        self.values: dict[str, tuple[str, int]] = {}
         """The value and the create index of each key that a process has written."""
         self.keys_index = 1
         """The index of the last change of any key."""
@@ -209,7 +209,7 @@ class Catalog:
 
     def delete_key(self, key: str, prefix: str | None = None) -> None:
         """Delete a key. The keys that are deleted by their prefix share one tombstone."""
-        self._values.pop(key, None)
+        self.values.pop(key, None)
         self._holders.pop(key, None)
         if self.keys.pop(key, None):
             tombstone = key if prefix is None else prefix

@@ -153,12 +153,12 @@ class ConsulClient(SessionClient):
     ) -> None:
         self.settings, self._datacenter = datacenter.consul, datacenter
         super().__init__(datacenter.cluster, host, f"{self.settings.name}.client")
-        self._agent, self._entry, self._watched = agent, entry, watched
+        self._agent, self.entry, self._watched = agent, entry, watched
 
     def started(self) -> None:
         if self._agent is None:
             self._servers = ServerPool(self, self.settings.addresses)
-        if self._entry is not None and not self.is_old:
+        if self.entry is not None and not self.is_old:
             self._register()
         self.sessions = 0
         self._failures = dict.fromkeys(self._watched, 0)
@@ -172,9 +172,9 @@ class ConsulClient(SessionClient):
                 self._send_blocking_query(service, 0, self.settings.wait_s)
 
     def stopping(self) -> None:
-        if self._entry is not None:
+        if self.entry is not None:
             assert self._agent is not None
-            self.ask(self._agent, Deregister(self._entry.node, self.host), lambda _: None, REGISTER_TIMEOUT_S)
+            self.ask(self._agent, Deregister(self.entry.node, self.host), lambda _: None, REGISTER_TIMEOUT_S)
 
     def new_session(self) -> str:
         self.sessions += 1
@@ -201,13 +201,13 @@ class ConsulClient(SessionClient):
         self.ask(self._agent, message, ended, wait_s * (1 + 1 / JITTER_FRACTION) + AGENT_TIMEOUT_S)
 
     def _register(self) -> None:
-        assert self._agent is not None and self._entry is not None
+        assert self._agent is not None and self.entry is not None
 
         def then(answer: RpcResult) -> None:
             if answer.outcome != "ok":
                 self.after(REGISTER_RETRY_S, self._register)
 
-        self.ask(self._agent, Register(self._entry), then, REGISTER_TIMEOUT_S)
+        self.ask(self._agent, Register(self.entry), then, REGISTER_TIMEOUT_S)
 
     def _send_blocking_query(self, service: str, index: int, wait_s: float) -> None:
         query = ServiceQuery(service, index, wait_s, self.settings.consistency)

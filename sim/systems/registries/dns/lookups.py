@@ -206,7 +206,7 @@ class LatencyRouting:
         """
         members = self._cluster.in_use(list(members))
         hosts, origin = self._cluster.hosts, self._cluster.hosts.find_host(asker)
-        if origin.site in (None, self._network._outside_site):
+        if origin.site in (None, self._network.outside_site):
             return tuple(members)
         if service in self._public and not origin.region:
             return tuple(in_nearest_regions(hosts, self._network, asker, members))

@@ -44,7 +44,7 @@ class ClientWatch:
     heard: Callable[[tuple[KeyEvent, ...]], None]
     number: int = 0
     """The watch's ID on the stream; it changes each time the watch is reopened."""
-    _call: Call | None = None
+    call: Call | None = None
 
 
 class EtcdClient(ConnectionOwner):
@@ -137,9 +137,9 @@ class EtcdClient(ConnectionOwner):
     def unwatch(self, watched: ClientWatch) -> None:
         if watched in self._watched:
             self._watched.remove(watched)
-            if watched._call is not None:
-                watched._call.connection.abandon(watched._call)
-                watched._call.connection.notify(CancelWatch(watched.number))
+            if watched.call is not None:
+                watched.call.connection.abandon(watched.call)
+                watched.call.connection.notify(CancelWatch(watched.number))
 
     def _on_watch_events(self, watched: ClientWatch, message: object) -> None:
         assert isinstance(message, WatchEvents), message
@@ -163,11 +163,11 @@ class EtcdClient(ConnectionOwner):
             self._watching.handle_reply(connection, answer, goes_on=False)
 
         request = WatchRequest(watched.number, watched.prefix, watched.revision)
-        watched._call = connection.request(request, ended, on_push=partial(self._on_watch_events, watched))
+        watched.call = connection.request(request, ended, on_push=partial(self._on_watch_events, watched))
 
     def _forget_watches(self) -> None:
         for watched in self._watched:
-            watched.number, watched._call = 0, None
+            watched.number, watched.call = 0, None
 
 
 class _ClientRequest:

@@ -154,8 +154,8 @@ class Watcher:
     """The first revision that has not been sent to the watcher."""
     is_waiting: bool = False
     """Whether the watcher's last events still wait for the member's CPU."""
-    _unsent: tuple[KeyEvent, ...] = ()
-    _call: Call | None = None
+    unsent: tuple[KeyEvent, ...] = ()
+    call: Call | None = None
 
 
 class EtcdServer(Daemon, StateMachine):
@@ -333,7 +333,7 @@ class EtcdServer(Daemon, StateMachine):
                 self._receive_on_stream(sender, message, reply)
             case WatchRequest():
                 assert isinstance(reply, Call), "a watch needs a connection"
-                watcher = Watcher(sender, message, message.revision, _call=reply)
+                watcher = Watcher(sender, message, message.revision, call=reply)
                 self._watchers[sender, message.number] = watcher
                 self._send_events(watcher)
             case ConnectionHello():
@@ -476,11 +476,11 @@ class EtcdServer(Daemon, StateMachine):
 
     def _collect_events(self, watcher: Watcher) -> None:
         if watcher.revision >= self.store.compacted:
-            watcher._unsent += self.store.events_since(watcher.revision, watcher.watch.prefix)
+            watcher.unsent += self.store.events_since(watcher.revision, watcher.watch.prefix)
             watcher.revision = max(watcher.revision, self.store.revision + 1)
 
     def _send_events(self, watcher: Watcher) -> None:
-        call, key = watcher._call, (watcher.address, watcher.watch.number)
+        call, key = watcher.call, (watcher.address, watcher.watch.number)
         assert call is not None
         if watcher.is_waiting or self._watchers.get(key) is not watcher:
             return
@@ -488,7 +488,7 @@ class EtcdServer(Daemon, StateMachine):
             del self._watchers[key]
             return
         self._collect_events(watcher)
-        events, watcher._unsent = watcher._unsent, ()
+        events, watcher.unsent = watcher.unsent, ()
         if not events and watcher.revision >= self.store.compacted:
             return
         watcher.is_waiting = True

@@ -128,7 +128,7 @@ class KafkaRules(BrokerRules):
         _TableBuilder(S, K, self).fill_tables()
         return K
 
-    def _position(self, own: Any, m: int, instance: int) -> tuple[int, int, tuple[Any, ...]]:
+    def position(self, own: Any, m: int, instance: int) -> tuple[int, int, tuple[Any, ...]]:
         """Return a record's partition and offset, and the hook and arguments with which an instance commits it."""
         c, offset = int(own.record[m].cursor), int(own.record[m].offset)
         hook, row = RULES.address(handle_kafka_event), c * BROKERS + int(own.row)
@@ -360,7 +360,7 @@ class _TableBuilder:
             for c in rows[edges == edge]:
                 self._add_group_members(g, int(c), how)
         K.group[g].members = K.members - K.group[g].first_member
-        K.group[g].most_busy = len(partitions) * max((how._slots for how in group.services.values()), default=1)
+        K.group[g].most_busy = len(partitions) * max((how.slots for how in group.services.values()), default=1)
         groups.assign_partitions(K, g)
         is_new = all(how.commit == "manual" and how.reset for how in group.services.values())
         for c in cursors:
@@ -380,7 +380,7 @@ class _TableBuilder:
         _check_table_size("polled", self.slots + how.consumers * how.max_poll_records)
         members = K.member[K.members : K.members + how.consumers]
         _set_fields(members, group=g, consumer=c, instance=consumer.instance, first=NONE, last=NONE, call=NONE)
-        _set_fields(members, lane=np.arange(len(members)), most_running=how._slots, first_call=NONE, last_call=NONE)
+        _set_fields(members, lane=np.arange(len(members)), most_running=how.slots, first_call=NONE, last_call=NONE)
         _set_fields(members, state=tables.IDLE if consumer.up else tables.OFF, heard=consumer.up, listed=consumer.up)
         _set_fields(members, slots=self.slots + how.max_poll_records * np.arange(len(members)))
         _set_fields(members, max_records=how.max_poll_records, max_poll=how.max_poll_interval_s, tries=how.max_attempts)

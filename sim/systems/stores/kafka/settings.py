@@ -313,8 +313,8 @@ class Poll(Consuming):
                 f"offsets are committed {when}; remove it",
                 is_idle=True,
             )
-        if self._slots > _MAX_HELD_RECORDS:
-            text = f"a consumer would hold {self._slots:,} messages; must be at most {_MAX_HELD_RECORDS:,}"
+        if self.slots > _MAX_HELD_RECORDS:
+            text = f"a consumer would hold {self.slots:,} messages; must be at most {_MAX_HELD_RECORDS:,}"
             yield InputProblem(("concurrent",), f"{text}; lower it, or the size of a batch")
         if "retries" in given and self.failed == "discard":
             yield InputProblem(("retries",), "a message that fails is skipped at once; remove retries", is_idle=True)
@@ -341,7 +341,7 @@ class Poll(Consuming):
         return self.consumers
 
     @property
-    def _slots(self) -> int:
+    def slots(self) -> int:
         """A consumer collects its next batch while the others run."""
         return self.batch.size * (self.concurrent + 1) if self.batch else self.concurrent
 

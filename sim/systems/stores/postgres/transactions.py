@@ -81,7 +81,7 @@ class Transactions:
         self._grants = cluster.components.setdefault("order of database locks", count(1))  # rows move between shards
         cluster._failure_notes.queue_reasons[name] = Reason("connection_limit")  # its workers are its connections
 
-    def _server(self, instance: str) -> Server:
+    def server(self, instance: str) -> Server:
         if instance not in self._servers:
             usage = LockUsage(self._cluster.env, self._cluster.record, self._name, instance, self._cluster._lock_meters)
             self._servers[instance] = Server(usage, LockTable(usage))
@@ -92,7 +92,7 @@ class Transactions:
         transaction = request.token(self._open)
         if transaction is None or transaction.ended.triggered or transaction.server is not None:
             return  # the client has given up
-        transaction.server = self._server(request.instance)
+        transaction.server = self.server(request.instance)
         transaction.connected.succeed()
         self._cluster._named_waits.continue_after(transaction.client_task, request._identity)
         try:

@@ -84,7 +84,7 @@ class QuorumQueues(BrokerRules):
             return f"the message has {value_bytes:,} bytes, but max_message_size is {self.max_message_size_bytes:,.0f}"
         return None
 
-    def _channel_error(self, consumer: int) -> tuple[int, int, int, int, float, int]:
+    def channel_error(self, consumer: int) -> tuple[int, int, int, int, float, int]:
         """Return the hook and the arguments with which a protocol error closes the channel of a consumer."""
         return RULES.address(handle_rabbitmq_event), consumer, 0, 0, 0.0, CHANNEL_ERROR
 

@@ -92,7 +92,7 @@ class RedisStoreDeployment:
         """Log each shard's lowest keys. Processes name their own keys, which appear with their values instead."""
         if (shards := self.settings.shards) == 1:
             return
-        count = 0 if writer._runtime else key_count(writer)
+        count = 0 if writer.runtime else key_count(writer)
         owners = [shard_of(key, shards) for key in range(min(count, SEARCHED_KEYS))]
         for number, host in enumerate(self.settings.hosts):
             own_keys = [str(key) for key, owner in enumerate(owners) if owner == number % shards]

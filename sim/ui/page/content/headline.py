@@ -67,7 +67,7 @@ class StateResults:
         if stopped:
             return BadRuns(*BAD_RUN_PHRASES["stopped"], frozenset(stopped))
         if stuck := self.remarks.stuck:
-            return BadRuns(*stuck._state, frozenset(stuck.replications))
+            return BadRuns(*stuck.state, frozenset(stuck.replications))
         for bimodal in self.remarks.fates:
             return BadRuns(*BAD_RUN_PHRASES[bimodal.happened], frozenset(bimodal.groups[0].replications))
         return None

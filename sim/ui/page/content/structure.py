@@ -158,7 +158,7 @@ def build_structure(model: Model) -> SystemLayout:
         tuple(cell for number, machines in enumerate(rows) for cell in _row_cells(number, machines)),
         calls,
         tuple((one.name, one.services) for one in model.directories if one.services),
-        tuple(stores_by_copy(model._regional_copies).items()),
+        tuple(stores_by_copy(model.regional_copies).items()),
     )
 
 
@@ -205,7 +205,7 @@ def services_of_parts(model: Model) -> dict[str, list[str]]:
     """Return the services of each part on the canvas. A shard such as `db-s3`, or a copy such as `db-eu`, also belongs
     to `db`, as in `view.ts`."""
     parts: dict[str, list[str]] = {}
-    stores = stores_by_copy(model._regional_copies)
+    stores = stores_by_copy(model.regional_copies)
     for service, (column, _) in _columns_of_services(model).items():
         whole = re.sub(r"-s\d+$", "", column)
         for part in dict.fromkeys([column, whole, stores.get(whole, whole)]):

@@ -202,7 +202,7 @@ class PageSession:
         run = await self._workers.first(without_warmup(model), view, lambda windows: None, tracing)
         return await asyncio.to_thread(request_json, request_traces(run), at_s, window_s, slow, model)
 
-    async def _events(self, state: State, view: int, at_s: float) -> Line:
+    async def event_log(self, state: State, view: int, at_s: float) -> Line:
         """Return the event log of the displayed run around `at_s`."""
         cached = await self.state_cache.find(state)
         if not cached.runs:
@@ -220,7 +220,7 @@ class PageSession:
             return await asyncio.to_thread(period_json, results, before, period)
         return await asyncio.to_thread(evidence_json, results, before)
 
-    async def _users(self, wish: TabQuery, part: str, period: Span | None) -> Line:
+    async def users_of_part(self, wish: TabQuery, part: str, period: Span | None) -> Line:
         """Return the tables of the flows that use a part."""
         now = await self.state_cache.find(wish.state)
         results, services = _shown_results(now, wish.runs), services_of_parts(now.model).get(part, [])

@@ -51,13 +51,13 @@ class GroupSeries:
     """Mean rates of in-time, late and failed requests per second; shape (3, windows)."""
     latency_s: np.ndarray
     """Each quantile in seconds, inf if it falls among failures; shape (quantiles, windows)."""
-    _mean_s: np.ndarray | None = field(default=None, kw_only=True)
+    mean_s: np.ndarray | None = field(default=None, kw_only=True)
     """The mean latency in seconds, if no window has enough requests for a quantile; shape (windows,)."""
 
     @property
     def drawn_s(self) -> np.ndarray:
         """All latencies that are drawn, in seconds."""
-        return np.concatenate([self.latency_s.ravel(), [] if self._mean_s is None else self._mean_s])
+        return np.concatenate([self.latency_s.ravel(), [] if self.mean_s is None else self.mean_s])
 
 
 @style.styled
@@ -105,7 +105,7 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
         style.set_time_axis(axes, until_s)
     drawn = ~np.isnan(np.hstack([series.latency_s for _, series in all_series])).all(axis=1)
     lines = [Line2D([], [], label=name, **look) for name, look in compress(QUANTILES.items(), drawn)]
-    if any(series._mean_s is not None for _, series in all_series):
+    if any(series.mean_s is not None for _, series in all_series):
         lines.append(Line2D([], [], label="mean latency", **_MEAN_LOOK))
     warmup = style.legend_patches({"warm-up": style.PALE} if results.runs[0].warmup_s else {})
     style.draw_legend(figure, results.title, [*style.legend_patches(style.OUTCOME_COLOURS), *reversed(lines), *warmup])
@@ -127,7 +127,7 @@ def group_series(group: PlotGroup, source: str, results: Results) -> GroupSeries
     if not np.isfinite(latencies_s).any() and np.nansum(values["throughput"]) > 0.0:
         mean_s = class_curves(replace(alone, runs=runs), group.variant, source, ["mean"]).values["mean"]
     at_s = (edges_s[:-1] + edges_s[1:]) / 2
-    return GroupSeries(group, episodes(alone), at_s, np.array(rates), latencies_s, _mean_s=mean_s)
+    return GroupSeries(group, episodes(alone), at_s, np.array(rates), latencies_s, mean_s=mean_s)
 
 
 def _draw_rates(axes: Axes, series: GroupSeries) -> None:
@@ -144,8 +144,8 @@ def _draw_latencies(axes: Axes, series: GroupSeries, longest_s: float) -> None:
         dots = {"marker": "o", "markersize": look["linewidth"], "markevery": is_alone.tolist()}
         heights = np.minimum(latency_s, FAILURE_HEIGHT * longest_s)
         axes.plot(series.at_s, heights, solid_joinstyle="round", **look, **dots)
-    if series._mean_s is not None:
-        axes.plot(series.at_s, series._mean_s, **_MEAN_LOOK)
+    if series.mean_s is not None:
+        axes.plot(series.at_s, series.mean_s, **_MEAN_LOOK)
 
 
 def _draw_instances(axes: Axes, group: PlotGroup, results: Results) -> None:

@@ -86,7 +86,7 @@ def comparison_document(results: Results, comparison: Comparison) -> dict[str, A
         ],
         "scorecard": comparison._scorecard_rows(),
         "verdicts": [asdict(verdict) for verdict in verdicts(comparison)],
-        "differences": [difference._columns() for difference in comparison.differences],
+        "differences": [difference.columns() for difference in comparison.differences],
         "unshared_work": [
             {"variant": variant, **work._asdict()}
             for variant, one in comparison.overall.items()

@@ -36,9 +36,9 @@ class CausalSelection:
         self._faults = {at: one for at, one in self._events.items() if one.kind == "fault"}
         self._states = dict(self._informative_states())
         self._replies = {
-            log._causes[at]: at
+            log.causes[at]: at
             for at, one in self._messages.items()
-            if isinstance(one.content, Reply) and at in log._causes
+            if isinstance(one.content, Reply) and at in log.causes
         }
         self._failed = {at: fate.failed_s for at, fate in log.fates.items() if fate.failed_s is not None}
         self._triggers = self._find_triggers()
@@ -91,8 +91,8 @@ class CausalSelection:
     def _causes(self, at: int) -> list[int]:
         """Return the request whose handler caused an event, or else the last messages that woke the instance."""
         event = self._events[at]
-        if at in self._log._causes:
-            return [self._log._causes[at]]
+        if at in self._log.causes:
+            return [self._log.causes[at]]
         if is_client(event.place):
             return []
         return [one for one in self._triggers.get((event.place, event.time_s), ()) if one < at][-LONGEST_CHAIN:]

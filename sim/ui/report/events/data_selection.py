@@ -29,7 +29,7 @@ ROLE_CHANGES = "elected", "promoted", "stepped down", "lost writes"
 class DataSelection(CausalSelection):
     def __init__(self, log: EventLog, violation: CheckOutcome) -> None:
         super().__init__(log, violation)
-        self._uses = {at: use for at, use in log._uses.items() if at in self._events}
+        self._uses = {at: use for at, use in log.uses.items() if at in self._events}
         self._notices = defaultdict[tuple[str, float], list[int]](list)
         """What the code at each place and time has got from a watch."""
         for at in (at for at, use in self._uses.items() if use.role is Role.NOTICE):
@@ -53,7 +53,7 @@ class DataSelection(CausalSelection):
     def _informative_states(self) -> Iterator[tuple[int, Event]]:
         for at, event in super()._informative_states():
             is_relevant = event.topic in ("", TRUTH) or event.text.startswith(ROLE_CHANGES)
-            if is_relevant and at not in self._log._uses:
+            if is_relevant and at not in self._log.uses:
                 yield at, event
 
     def _find_related(self) -> set[int]:
@@ -146,7 +146,7 @@ class DataSelection(CausalSelection):
         return {one for one in found if one == at or not self._is_other_data(one)}
 
     def _causes(self, at: int) -> list[int]:
-        is_data_state = at in self._log._uses and self._events[at].kind == "state"
+        is_data_state = at in self._log.uses and self._events[at].kind == "state"
         return [] if is_data_state else super()._causes(at)
 
     def _is_other_data(self, at: int) -> bool:

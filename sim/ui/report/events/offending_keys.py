@@ -25,7 +25,7 @@ MOST_LINKS = 3
 class OffendingKeys:
     def __init__(self, log: EventLog, violation: CheckOutcome, events: Mapping[int, Event]) -> None:
         self._log, self._violation, self._events = log, violation, events
-        self._uses = {at: use for at, use in log._uses.items() if at in events}
+        self._uses = {at: use for at, use in log.uses.items() if at in events}
         self._positions, self._flow_keys = defaultdict[Key, list[int]](list), defaultdict[Hashable, set[Key]](set)
         for at, use in self._uses.items():
             for key in use.keys:

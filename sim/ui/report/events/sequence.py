@@ -63,7 +63,7 @@ def sequence(
     shown = [_message_event(record) for record in sent[:MESSAGES_SHOWN]]
     lanes = sorted({end for event in shown for end in (event.place, event.to) if end}, key=natural_sort_key)
     chart = _Chart(EventLog(shown, title), range(len(shown)), lanes)
-    roles = {lane: _role_changes(lane, trace, control, chart._until_s) for lane in lanes}
+    roles = {lane: _role_changes(lane, trace, control, chart.until_s) for lane in lanes}
     height_in = min(AROUND_IN + LINE_IN * chart.height, TALLEST_IN)
     figure = style.new_figure(figsize=(style.WIDTH_IN, height_in), layout="constrained")
     chart.draw(axes := figure.subplots())

@@ -46,7 +46,7 @@ def space_time(log: EventLog) -> style.Picture:
     """Raises: DsimError if the log is empty."""
     selection = _selection(log)
     positions = selection.positions() if selection else _first_positions(log)
-    if not positions and not log._violation:
+    if not positions and not log.violation:
         raise DsimError("events: there are none in this window; choose another with from_s and until_s")
     diagram = Diagram(log, positions, notes=selection.notes if selection else None)
     first, *details = log.title.split("\n")[:MOST_TITLE_LINES]
@@ -60,8 +60,8 @@ def space_time(log: EventLog) -> style.Picture:
         axes.set_title(subtitle, loc="left", size=8.5, weight="normal")
     shown, total = (sum(event.kind == "message" for event in some) for some in (diagram.events.values(), log.events))
     key = "Green: a change of state. ×: not delivered."
-    if log._violation:
-        key += " Red: the offending operation." if log._violation.witnesses else ""
+    if log.violation:
+        key += " Red: the offending operation." if log.violation.witnesses else ""
         key += " Grey: background work. Other colours: one for each operation in turn."
     services = dict.fromkeys(re.sub(r"-\d+$", "", lane) for lane in _lanes(diagram.events.values()))
     if kinds := [f"{name} is {kind}" for name in services if (kind := log.store_kinds.get(name, name)) != name]:
@@ -73,10 +73,10 @@ def space_time(log: EventLog) -> style.Picture:
 
 
 def _selection(log: EventLog) -> CausalSelection | None:
-    if not log._violation:
+    if not log.violation:
         return None
-    has_commands = any(use.role is Role.COMMAND for use in log._uses.values())
-    return (DataSelection if has_commands else CausalSelection)(log, log._violation)
+    has_commands = any(use.role is Role.COMMAND for use in log.uses.values())
+    return (DataSelection if has_commands else CausalSelection)(log, log.violation)
 
 
 def _first_positions(log: EventLog) -> list[int]:
@@ -108,10 +108,10 @@ class Diagram:
         events = self.events.values()
         self.lanes = lanes or _lanes(events)
         self._is_detailed = any(event.state for event in log.events)
-        if log._violation:
-            self._until_s = shown_until_s(log._violation)
+        if log.violation:
+            self.until_s = shown_until_s(log.violation)
         else:
-            self._until_s = max(one.time_s if one.kind == "fault" else one.end_s or one.time_s for one in events)
+            self.until_s = max(one.time_s if one.kind == "fault" else one.end_s or one.time_s for one in events)
         origins = dict.fromkeys(one.origin for one in events if one.origin and is_client(one.origin[0]))
         self._colors = dict(zip(origins, cycle(OPERATION_COLORS)))
         self._labels = {at: self._label(at) for at in positions}
@@ -119,15 +119,15 @@ class Diagram:
         self.height = self._assign_rows()
 
     def _has_ended(self, at: int) -> bool:
-        return (end_s := self.events[at].end_s) is not None and end_s <= self._until_s
+        return (end_s := self.events[at].end_s) is not None and end_s <= self.until_s
 
     def _is_shortened(self, at: int) -> bool:
         """Return whether a message arrives much later, and nothing in the diagram follows from it."""
         event, others = self.events[at], self.events.values()
-        if not (self._log._violation and event.to and event.end_s and self._has_ended(at)):
+        if not (self._log.violation and event.to and event.end_s and self._has_ended(at)):
             return False
         has_effect = any((one.place, one.time_s) == (event.to, event.end_s) for one in others)
-        has_effect = has_effect or at in map(self._log._causes.get, self.events)
+        has_effect = has_effect or at in map(self._log.causes.get, self.events)
         return not has_effect and sum(event.time_s < one.time_s < event.end_s for one in others) > LONGEST_ARROW
 
     def _text(self, at: int) -> str:
@@ -178,8 +178,8 @@ class Diagram:
                 y += self._labels[at][0].count("\n") + 1
                 (self._ends if is_end else self._starts)[at] = y
                 y += GAP
-        if self._log._violation:
-            self._ticks.setdefault(self._until_s, y + 0.5)
+        if self._log.violation:
+            self._ticks.setdefault(self.until_s, y + 0.5)
         return y + 1.2
 
     def draw(self, axes: Axes) -> None:
@@ -190,7 +190,7 @@ class Diagram:
                 self._draw_arrow(axes, at, color := self._color(event))
                 _write(axes, text, x, y, color, ha=align)
             elif event.kind == "state":
-                use = self._log._uses.get(at)
+                use = self._log.uses.get(at)
                 color = self._color(event) if use and use.flow is not None else style.GREEN
                 axes.plot(self.lanes.index(event.place), top + 0.5, "o", color=color, markersize=3.5, zorder=5)
                 is_notable = use is not None and use.role in (Role.LOSS, Role.CHECKED)
@@ -200,15 +200,15 @@ class Diagram:
                 _write(axes, text, x, y, style.BLACK, style="italic")
                 if at in self._ends:
                     _write(axes, f"end of {text}", x, self._ends[at], style.BLACK, style="italic")
-        if self._log._violation:
+        if self._log.violation:
             axes.axhline(self.height - 0.1, color=style.VERMILLION, linewidth=1.2)
             _write(axes, "violation", 0.02 - MARGIN, self.height - 0.2, style.VERMILLION, weight="bold")
         self._format_axes(axes)
 
     def _color(self, event: Event) -> str:
-        if not (self._log._violation and event.origin and is_client(event.origin[0])):
+        if not (self._log.violation and event.origin and is_client(event.origin[0])):
             return style.GREY
-        offending = [(one.session, one.called_s) for one in self._log._violation.witnesses[-1:]]
+        offending = [(one.session, one.called_s) for one in self._log.violation.witnesses[-1:]]
         return style.VERMILLION if event.origin in offending else self._colors[event.origin]
 
     def _draw_arrow(self, axes: Axes, at: int, color: str) -> None:

@@ -61,7 +61,7 @@ class Indicator:
     """Whether the scenario names this measure in `judge_by` or `expect`."""
     endpoint: str = ""
     """The endpoint, if the indicator covers only a part of its traffic class."""
-    _row: _RowKey | None = field(default=None, kw_only=True)
+    row: _RowKey | None = field(default=None, kw_only=True)
     """The row of the scorecard that the indicator draws, if it is one."""
 
     def format_value(self, estimate: Estimate) -> str:
@@ -138,7 +138,7 @@ def measure_indicator(
     source, endpoint = (group.source, group.endpoint) if group else ("", "")
     family, unit = _family(measure), measure.unit
     return Indicator(
-        metric, label, unit, better, family, estimator, values, source, verdicts, is_asked, endpoint, _row=row
+        metric, label, unit, better, family, estimator, values, source, verdicts, is_asked, endpoint, row=row
     )
 
 
@@ -306,7 +306,7 @@ def cell_indicator(results: Results, comparison: Comparison, cell: Cell) -> Indi
     endpoint = str(FlowName.parse(cell.flow).handlers[0]) if source not in ("", cell.flow) else ""
     verdicts = _decided_variants(comparison, row)
     return Indicator(
-        cell.metric, label, cell.unit, better, family, estimator, values, source, verdicts, endpoint=endpoint, _row=row
+        cell.metric, label, cell.unit, better, family, estimator, values, source, verdicts, endpoint=endpoint, row=row
     )
 
 

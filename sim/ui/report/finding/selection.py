@@ -120,7 +120,7 @@ def _with_leading_cells(
         for cell in (cell for cell in verdict.leading_cells if _is_about_traffic(cell, results, sources)):
             known = (one for one in (*needed, *chosen) if _shows_side(one, comparison.baseline, variant, cell))
             indicator = next(known, None) or cell_indicator(results, comparison, cell)
-            if all(indicator._row != other._row for other in needed):
+            if all(indicator.row != other.row for other in needed):
                 added.append(indicator)
         needed += added if len(needed) + len(added) <= MOST_INDICATORS else []
     spare = [one for one in chosen if not any(_repeats(one, other) for other in needed)]
@@ -131,7 +131,7 @@ def _with_leading_cells(
 
 def _repeats(indicator: Indicator, needed: Indicator) -> bool:
     """Return whether an indicator draws the row of another, or the same measure for the whole system."""
-    return indicator._row == needed._row or (indicator.metric == needed.metric and not indicator.source)
+    return indicator.row == needed.row or (indicator.metric == needed.metric and not indicator.source)
 
 
 def _is_about_traffic(cell: Cell, results: Results, sources: Sequence[str]) -> bool:
@@ -143,8 +143,8 @@ def _is_about_traffic(cell: Cell, results: Results, sources: Sequence[str]) -> b
 def _shows_side(indicator: Indicator, baseline: str, variant: str, cell: Cell) -> bool:
     """Return whether an indicator draws a cell, or one with its verdict that has the same flow or is asked about."""
     is_drawn = all(math.isfinite(indicator.values[name].value) for name in (baseline, variant))
-    is_own_row = indicator._row == (cell.flow, cell.metric, cell.span)
-    is_related = indicator.is_asked or (indicator._row is not None and indicator._row[0] == cell.flow)
+    is_own_row = indicator.row == (cell.flow, cell.metric, cell.span)
+    is_related = indicator.is_asked or (indicator.row is not None and indicator.row[0] == cell.flow)
     is_alike = is_related and cell.topic != "data" and indicator.verdicts.get(variant) == cell.state
     return is_drawn and (is_own_row or is_alike)
 

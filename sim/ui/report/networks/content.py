@@ -100,7 +100,7 @@ def _merge_directions(looks: dict[tuple[str, str], DrawnLink]) -> Iterator[Drawn
 
 
 def _client_sites(model: Model) -> list[tuple[str, str]]:
-    no_vertex = model.network._outside_site if model.network.routed else None
+    no_vertex = model.network.outside_site if model.network.routed else None
     return [(site, source.name) for source in model.sources for site in source.sites if site != no_vertex]
 
 

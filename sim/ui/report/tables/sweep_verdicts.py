@@ -24,7 +24,7 @@ def best_point_sentences(points: Sequence[SweepPoint], label: Label, settings: L
         label: names a point by its values.
         settings: names a point by its keys and values.
     """
-    points = [point for point in points if point._readings and not point.stopped]
+    points = [point for point in points if point.readings and not point.stopped]
     if len(points) < 2:
         return
     best = _unbeaten_point(points)
@@ -61,8 +61,8 @@ def best_point_sentences(points: Sequence[SweepPoint], label: Label, settings: L
 
 
 def _verdict(base: SweepPoint, other: SweepPoint) -> OverallVerdict:
-    assert base._readings and other._readings
-    return judge(base._readings, other._readings)
+    assert base.readings and other.readings
+    return judge(base.readings, other.readings)
 
 
 def _unbeaten_point(points: Sequence[SweepPoint]) -> SweepPoint:

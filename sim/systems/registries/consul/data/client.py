@@ -139,7 +139,7 @@ class Consul(Client):
 
     def _registered_client(self) -> ConsulClient:
         client = self._datacenter.clients.get(self._life.name)
-        if client is None or client._entry is None:
+        if client is None or client.entry is None:
             raise DsimError(f"{self._connection.store} is not the registry of this service; write registry: consul")
         return client
 

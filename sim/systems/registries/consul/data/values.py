@@ -34,7 +34,7 @@ class ConsulEntry(NamedTuple):
 def read_key(key: str, catalog: Catalog) -> tuple[int, ConsulEntry | None]:
     if (held := catalog.keys.get(key)) is None:
         return catalog.keys_index, None
-    value, created = catalog._values.get(key, ("", held.changed))
+    value, created = catalog.values.get(key, ("", held.changed))
     return held.changed, ConsulEntry(key, value, created, held.changed, held.lock_index, held.holder)
 
 
@@ -52,10 +52,10 @@ def read_service(service: str, catalog: Catalog) -> tuple[int, list[str]]:
 
 def _set_value(catalog: Catalog, key: str, value: str, keeps_lock_index: bool) -> None:
     """Only an acquisition and a release keep the lock index. A write that changes nothing keeps the modify index."""
-    held, (old, created) = catalog.lock_key(key), catalog._values.get(key, (None, catalog.index))
+    held, (old, created) = catalog.lock_key(key), catalog.values.get(key, (None, catalog.index))
     lock_index = held.lock_index if keeps_lock_index else 0
     if (old, held.lock_index) != (value, lock_index):
-        catalog._values[key] = value, created
+        catalog.values[key] = value, created
         catalog.set_key(key, held.holder, lock_index)
 
 
@@ -122,7 +122,7 @@ class ConsulData(MemberData[ConsulServer]):
             self._memory.note_write(initial_bytes(self._settings))
 
     def names_at(self, host: str) -> dict[str, tuple[str, int]]:
-        return self.server(host).catalog._values
+        return self.server(host).catalog.values
 
     def value_at(self, host: str, name: str) -> str | None:
         return self.names_at(host).get(name, (None, 0))[0]

@@ -145,7 +145,7 @@ class PostgresData:
 
     def _led_timeline(self, host: str) -> Timeline | None:
         """Return the timeline of a server that is a primary."""
-        columns, row = self._env.tables._columns, self._replica_rows[host]
+        columns, row = self._env.tables.columns, self._replica_rows[host]
         return self._timeline(columns.replica_epoch[row]) if columns.replica_leading[row] else None
 
     def _shown_at(self, host: str) -> tuple[Timeline, float]:
@@ -179,7 +179,7 @@ class PostgresData:
 
     def _begin(self, delivery: Delivery, rows: Timeline, level: str) -> ServerTransaction:
         database: Database = self._cluster.component(self._settings.name)
-        locks = database.transactions._server(delivery.host).locks
+        locks = database.transactions.server(delivery.host).locks
         return ServerTransaction(rows, locks, level, LockOwner(delivery.caller), self._unique, self._memory)
 
     def _connect(self, delivery: Delivery, session: Session, rows: Timeline) -> None:
@@ -271,7 +271,7 @@ class PostgresData:
             transaction.end(is_committed=False)
             return
         transaction.writer.position = position
-        self._primaries[self._env.tables._columns.replica_epoch[self._replica_rows[delivery.host]]] = delivery.host
+        self._primaries[self._env.tables.columns.replica_epoch[self._replica_rows[delivery.host]]] = delivery.host
         if self._settings.lag is not None and self._settings.synchronous != "remote_apply":
             tables = self._env.tables
             stream = stream_key(tables.model.run.seed, tables.replication, f"lag:{self._settings.name}")
