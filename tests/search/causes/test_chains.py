@@ -300,7 +300,7 @@ def test_harm_to_data_has_its_example_from_a_run_in_which_it_occurs() -> None:
     assert lost.replication not in (None, cause.replication)
     assert [link.event for link in lost.links if link.event][-2:] == ["promoted", "lost_writes"]
     few = sim.run(sim.load_text(RARE_LOSS, "s.yaml"), replications=1, workers=1)  # too few messages for a p99
-    assert math.isnan(few.select(flow="*index*").table("p99").value.item())
+    assert "too few" in few.select(flow="*index*").table("p99").note.item()
     assert list(check_wording(few)) and list(check_wording(results))
 
 
