@@ -45,7 +45,9 @@ def alert_lines(found: Sequence[Remarks]) -> list[Line]:
 
 
 def outcome_lines(results: Results, variants: Sequence[str]) -> list[Line]:
-    """Return the harm of each variant. A single variant without harm has its main figures instead."""
+    """Return the harm of each variant. A single variant leads with its downtime, or without harm its main figures."""
+    if len(variants) == 1 and (downtime := downtime_sentences(results, variants[0])):
+        return labelled(OUTCOME, ["; ".join(filter(None, downtime))], "headline")
     outcomes = [(variant, outcome_sentence(results, variant)) for variant in variants]
     if len(variants) == 1 and not outcomes[0][1]:
         return labelled(OUTCOME, [figures_sentence(results, variants[0])], "headline")
