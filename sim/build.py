@@ -18,10 +18,10 @@ __all__ = ["bimodal", "broadcast", "buckets", "cached", "call", "choose", "close
 
 
 def bimodal(
-    low: Duration,
-    high: Duration,
-    share: Number | str,
-) -> BuiltDistribution:
+    low: 'Duration',
+    high: 'Duration',
+    share: 'Number | str',
+) -> 'BuiltDistribution':
     """A two-valued distribution: `high` with probability `share`, else `low`. It models mostly short work that is rarely long.
 
     Args:
@@ -33,40 +33,40 @@ def bimodal(
 
 
 def broadcast(
-    broadcast: str,
+    broadcast: 'str',
     *,
-    cache: Cache | None = None,
-    hedge: Hedge | None = None,
-    breaker: Breaker | None = None,
-    eject: Eject | None = None,
-    subset: Subset | None = None,
-    locality: Locality | None = None,
-    stick: Stick | None = None,
-    limit: Limit | None = None,
-    profile: str | None = None,
-    balance: Balance | None = None,
-    mirror: Literal['none'] | MirrorForm | None = None,
-    balance_by: Literal['connection', 'request'] | None = None,
-    timeout: Literal['none'] | Duration | None = None,
-    read_timeout: Literal['none'] | Duration | None = None,
-    total_timeout: Literal['none'] | Duration | None = None,
-    deadline: Literal['none'] | Duration | None = None,
-    on_timeout: Literal['abandon', 'cancel'] | None = None,
-    retry: Retry | None = None,
-    transport: Transport | None = None,
-    bandwidth: str | None = None,
-    max_response_size: Literal['none'] | Number | str | None = None,
-    pool_per: Literal['instance', 'process'] | None = None,
-    limit_counts: Literal['attempts', 'calls'] | None = None,
-    edns: bool | str | None = None,
-    health: Health | None = None,
-    filters: Filters | None = None,
-    need: Literal['all'] | Integer | str | Number | None = None,
-    rest: Literal['cancel', 'continue', 'wait'] | None = None,
-    optional: bool | str | None = None,
-    by: str | None = None,
-    server_cpu: Distribution | None = None,
-) -> BuiltStep:
+    cache: 'Cache | None' = None,
+    hedge: 'Hedge | None' = None,
+    breaker: 'Breaker | None' = None,
+    eject: 'Eject | None' = None,
+    subset: 'Subset | None' = None,
+    locality: 'Locality | None' = None,
+    stick: 'Stick | None' = None,
+    limit: 'Limit | None' = None,
+    profile: 'str | None' = None,
+    balance: 'Balance | None' = None,
+    mirror: "Literal['none'] | MirrorForm | None" = None,
+    balance_by: "Literal['connection', 'request'] | None" = None,
+    timeout: "Literal['none'] | Duration | None" = None,
+    read_timeout: "Literal['none'] | Duration | None" = None,
+    total_timeout: "Literal['none'] | Duration | None" = None,
+    deadline: "Literal['none'] | Duration | None" = None,
+    on_timeout: "Literal['abandon', 'cancel'] | None" = None,
+    retry: 'Retry | None' = None,
+    transport: 'Transport | None' = None,
+    bandwidth: 'str | None' = None,
+    max_response_size: "Literal['none'] | Number | str | None" = None,
+    pool_per: "Literal['instance', 'process'] | None" = None,
+    limit_counts: "Literal['attempts', 'calls'] | None" = None,
+    edns: 'bool | str | None' = None,
+    health: 'Health | None' = None,
+    filters: 'Filters | None' = None,
+    need: "Literal['all'] | Integer | str | Number | None" = None,
+    rest: "Literal['cancel', 'continue', 'wait'] | None" = None,
+    optional: 'bool | str | None' = None,
+    by: 'str | None' = None,
+    server_cpu: 'Distribution | None' = None,
+) -> 'BuiltStep':
     """Return the step `broadcast`.
 
     `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
@@ -109,8 +109,8 @@ def broadcast(
 
 
 def buckets(
-    counts: Mapping[Any, Number],
-) -> BuiltDistribution:
+    counts: 'Mapping[Any, Number]',
+) -> 'BuiltDistribution':
     """A Prometheus-style histogram: the cumulative count of values up to each bound, where the last bound is `inf`.
 
     Args:
@@ -120,16 +120,16 @@ def buckets(
 
 
 def cached(
-    in_: str,
+    in_: 'str',
     *,
-    steps: Sequence[Step],
-    hits: Number | str | None = None,
-    refills_in: Duration | None = None,
-    ttl: Literal['none'] | Duration | None = None,
-    size: Number | str | None = None,
-    by: str | None = None,
-    table: str | None = None,
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+    hits: 'Number | str | None' = None,
+    refills_in: 'Duration | None' = None,
+    ttl: "Literal['none'] | Duration | None" = None,
+    size: 'Number | str | None' = None,
+    by: 'str | None' = None,
+    table: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `cached`.
 
     `cached: {in: hot, ttl: 5min, steps: […]}`: runs the steps only on a cache miss.
@@ -148,40 +148,40 @@ def cached(
 
 
 def call(
-    call: str,
+    call: 'str',
     *,
-    cache: Cache | None = None,
-    hedge: Hedge | None = None,
-    breaker: Breaker | None = None,
-    eject: Eject | None = None,
-    subset: Subset | None = None,
-    locality: Locality | None = None,
-    stick: Stick | None = None,
-    limit: Limit | None = None,
-    profile: str | None = None,
-    balance: Balance | None = None,
-    mirror: Literal['none'] | MirrorForm | None = None,
-    balance_by: Literal['connection', 'request'] | None = None,
-    timeout: Literal['none'] | Duration | None = None,
-    read_timeout: Literal['none'] | Duration | None = None,
-    total_timeout: Literal['none'] | Duration | None = None,
-    deadline: Literal['none'] | Duration | None = None,
-    on_timeout: Literal['abandon', 'cancel'] | None = None,
-    retry: Retry | None = None,
-    transport: Transport | None = None,
-    bandwidth: str | None = None,
-    max_response_size: Literal['none'] | Number | str | None = None,
-    pool_per: Literal['instance', 'process'] | None = None,
-    limit_counts: Literal['attempts', 'calls'] | None = None,
-    edns: bool | str | None = None,
-    health: Health | None = None,
-    filters: Filters | None = None,
-    optional: bool | str | None = None,
-    by: str | None = None,
-    table: str | None = None,
-    server_cpu: Distribution | None = None,
-    each: Duration | None = None,
-) -> BuiltStep:
+    cache: 'Cache | None' = None,
+    hedge: 'Hedge | None' = None,
+    breaker: 'Breaker | None' = None,
+    eject: 'Eject | None' = None,
+    subset: 'Subset | None' = None,
+    locality: 'Locality | None' = None,
+    stick: 'Stick | None' = None,
+    limit: 'Limit | None' = None,
+    profile: 'str | None' = None,
+    balance: 'Balance | None' = None,
+    mirror: "Literal['none'] | MirrorForm | None" = None,
+    balance_by: "Literal['connection', 'request'] | None" = None,
+    timeout: "Literal['none'] | Duration | None" = None,
+    read_timeout: "Literal['none'] | Duration | None" = None,
+    total_timeout: "Literal['none'] | Duration | None" = None,
+    deadline: "Literal['none'] | Duration | None" = None,
+    on_timeout: "Literal['abandon', 'cancel'] | None" = None,
+    retry: 'Retry | None' = None,
+    transport: 'Transport | None' = None,
+    bandwidth: 'str | None' = None,
+    max_response_size: "Literal['none'] | Number | str | None" = None,
+    pool_per: "Literal['instance', 'process'] | None" = None,
+    limit_counts: "Literal['attempts', 'calls'] | None" = None,
+    edns: 'bool | str | None' = None,
+    health: 'Health | None' = None,
+    filters: 'Filters | None' = None,
+    optional: 'bool | str | None' = None,
+    by: 'str | None' = None,
+    table: 'str | None' = None,
+    server_cpu: 'Distribution | None' = None,
+    each: 'Duration | None' = None,
+) -> 'BuiltStep':
     """Return the step `call`.
 
     `call: ENDPOINT`: a failed call fails the handler, unless `optional: true`.
@@ -224,10 +224,10 @@ def call(
 
 
 def choose(
-    choose: Sequence[OptionForm],
+    choose: 'Sequence[OptionForm]',
     *,
-    draw: Literal['attempt', 'request'] | None = None,
-) -> BuiltStep:
+    draw: "Literal['attempt', 'request'] | None" = None,
+) -> 'BuiltStep':
     """Return the step `choose`.
 
     `choose: [{weight: 90%, steps: […]}, …]`: one branch; `steps: []` does nothing.
@@ -240,10 +240,10 @@ def choose(
 
 
 def closed(
-    users: Integer | str,
-    think: Distribution,
-    convoy: bool | str | None = None,
-) -> BuiltArrivals:
+    users: 'Integer | str',
+    think: 'Distribution',
+    convoy: 'bool | str | None' = None,
+) -> 'BuiltArrivals':
     """A fixed number of users: each thinks, sends one request, waits for its end, and thinks again.
 
     Args:
@@ -255,9 +255,9 @@ def closed(
 
 
 def constant(
-    value: Duration | str | None = None,
-    rate: str | None = None,
-) -> Any:
+    value: 'Duration | str | None' = None,
+    rate: 'str | None' = None,
+) -> 'Any':
     """A constant distribution: every sample has the same value.
 
     Equal gaps: request i arrives at (i + 1) / rate, so the first one comes after one full gap.
@@ -270,8 +270,8 @@ def constant(
 
 
 def coroutine(
-    coroutine: str,
-) -> BuiltStep:
+    coroutine: 'str',
+) -> 'BuiltStep':
     """Return the step `coroutine`.
 
     `coroutine: reserve`: runs a coroutine of the service's process; `self` is the endpoint's own.
@@ -283,11 +283,11 @@ def coroutine(
 
 
 def cpu(
-    cpu: Distribution,
+    cpu: 'Distribution',
     *,
-    draw: Literal['attempt', 'request'] | None = None,
-    each: Duration | None = None,
-) -> BuiltStep:
+    draw: "Literal['attempt', 'request'] | None" = None,
+    each: 'Duration | None' = None,
+) -> 'BuiltStep':
     """Return the step `cpu`.
 
     `cpu`, `io`: a distribution of CPU time, or of waiting; `each` is added for each item of a batch.
@@ -301,8 +301,8 @@ def cpu(
 
 
 def crash(
-    crash: Number | str,
-) -> BuiltStep:
+    crash: 'Number | str',
+) -> 'BuiltStep':
     """Return the step `crash`.
 
     `crash: 1%`: kills the process, also in the request's retries; it restarts as after running out of memory.
@@ -314,11 +314,11 @@ def crash(
 
 
 def cron(
-    schedule: str | Sequence[str],
-    requests: Integer | str | None = None,
-    within: Duration | None = None,
-    clock: Duration | None = None,
-) -> BuiltArrivals:
+    schedule: 'str | Sequence[str]',
+    requests: 'Integer | str | None' = None,
+    within: 'Duration | None' = None,
+    clock: 'Duration | None' = None,
+) -> 'BuiltArrivals':
     """Jobs that start when the clock matches a cron expression.
 
     Args:
@@ -331,10 +331,10 @@ def cron(
 
 
 def disk(
-    disk: OperationForm,
+    disk: 'OperationForm',
     *,
-    draw: Literal['attempt', 'request'] | None = None,
-) -> BuiltStep:
+    draw: "Literal['attempt', 'request'] | None" = None,
+) -> 'BuiltStep':
     """Return the step `disk`.
 
     `disk: 4kB`, `disk: sync`, `disk: {bytes: 4kB, sync: true}`: an operation of the node's disk, a flush, or both.
@@ -347,11 +347,11 @@ def disk(
 
 
 def diurnal(
-    mean: str,
-    amplitude: Number | str,
-    period: Duration,
-    phase: Number | str | None = None,
-) -> BuiltArrivals:
+    mean: 'str',
+    amplitude: 'Number | str',
+    period: 'Duration',
+    phase: 'Number | str | None' = None,
+) -> 'BuiltArrivals':
     """Day and night: rate(t) = mean · (1 + amplitude · sin(2π (t / period + phase))).
 
     Args:
@@ -364,8 +364,8 @@ def diurnal(
 
 
 def effect(
-    effect: str,
-) -> BuiltStep:
+    effect: 'str',
+) -> 'BuiltStep':
     """Return the step `effect`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -377,11 +377,11 @@ def effect(
 
 
 def empirical(
-    file: str | Path | None = None,
-    column: str | Sequence[str] | None = None,
-    unit: Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None = None,
-    values: Sequence[Duration] | Array | None = None,
-) -> BuiltDistribution:
+    file: 'str | Path | None' = None,
+    column: 'str | Sequence[str] | None' = None,
+    unit: "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None" = None,
+    values: 'Sequence[Duration] | Array | None' = None,
+) -> 'BuiltDistribution':
     """Recorded values, drawn at random.
 
     Args:
@@ -393,9 +393,9 @@ def empirical(
 
 
 def erlang(
-    mean: Duration,
-    stages: Integer | str,
-) -> BuiltDistribution:
+    mean: 'Duration',
+    stages: 'Integer | str',
+) -> 'BuiltDistribution':
     """The sum of `stages` equal exponentials: cv 1/√stages (Erlang's E_k). Many stages are sampled as a gamma.
 
     Args:
@@ -406,11 +406,11 @@ def erlang(
 
 
 def every(
-    period: Duration,
-    requests: Integer | str | None = None,
-    within: Duration | None = None,
-    at: Duration | None = None,
-) -> BuiltArrivals:
+    period: 'Duration',
+    requests: 'Integer | str | None' = None,
+    within: 'Duration | None' = None,
+    at: 'Duration | None' = None,
+) -> 'BuiltArrivals':
     """Jobs that start together at a fixed interval, such as cron jobs at the full minute.
 
     Args:
@@ -423,8 +423,8 @@ def every(
 
 
 def exponential(
-    mean: Duration,
-) -> BuiltDistribution:
+    mean: 'Duration',
+) -> 'BuiltDistribution':
     """The exponential distribution: memoryless, with a coefficient of variation of 1, as the service times of M/M/1.
 
     Args:
@@ -434,10 +434,10 @@ def exponential(
 
 
 def fail(
-    fail: Number | str,
+    fail: 'Number | str',
     *,
-    draw: Literal['attempt', 'request'] | None = None,
-) -> BuiltStep:
+    draw: "Literal['attempt', 'request'] | None" = None,
+) -> 'BuiltStep':
     """Return the step `fail`.
 
     `fail: 0.1%`: ends the handler with an error.
@@ -450,9 +450,9 @@ def fail(
 
 
 def gamma(
-    mean: Duration,
-    cv: Number | str,
-) -> BuiltDistribution:
+    mean: 'Duration',
+    cv: 'Number | str',
+) -> 'BuiltDistribution':
     """Gamma distribution with shape 1/cv² and scale mean·cv².
 
     Args:
@@ -463,10 +463,10 @@ def gamma(
 
 
 def guard(
-    resource: str,
+    resource: 'str',
     *,
-    fencing: bool | str,
-) -> BuiltStep:
+    fencing: 'bool | str',
+) -> 'BuiltStep':
     """Return the step `guard`.
 
     `guard: {resource: ledger, fencing: true}`: accepts a write by a lock's holder; with `fencing` it refuses tokens older than the newest it has seen; without it accepts and counts them.
@@ -479,11 +479,11 @@ def guard(
 
 
 def hot(
-    keys: Integer | str,
-    few: Integer | str,
-    share: Number | str,
-    moves_after: Integer | str | None = None,
-) -> BuiltKeys:
+    keys: 'Integer | str',
+    few: 'Integer | str',
+    share: 'Number | str',
+    moves_after: 'Integer | str | None' = None,
+) -> 'BuiltKeys':
     """A few keys get a large share of the requests; the others share the rest evenly.
 
     Args:
@@ -496,11 +496,11 @@ def hot(
 
 
 def hyperexponential(
-    mean: Duration | None = None,
-    cv: Number | str | None = None,
-    probabilities: Sequence[Number | str] | Array | None = None,
-    means: Sequence[Duration] | Array | None = None,
-) -> BuiltDistribution:
+    mean: 'Duration | None' = None,
+    cv: 'Number | str | None' = None,
+    probabilities: 'Sequence[Number | str] | Array | None' = None,
+    means: 'Sequence[Duration] | Array | None' = None,
+) -> 'BuiltDistribution':
     """A random choice among several exponential distributions, with a cv of at least 1.
 
     Args:
@@ -511,14 +511,14 @@ def hyperexponential(
 
 
 def idempotent(
-    steps: Sequence[Step],
+    steps: 'Sequence[Step]',
     *,
-    store: str | None = None,
-    ttl: Duration | None = None,
-    concurrent: Literal['reject', 'run', 'wait'] | None = None,
-    by: str | None = None,
-    table: str | None = None,
-) -> BuiltStep:
+    store: 'str | None' = None,
+    ttl: 'Duration | None' = None,
+    concurrent: "Literal['reject', 'run', 'wait'] | None" = None,
+    by: 'str | None' = None,
+    table: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `idempotent`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -535,11 +535,11 @@ def idempotent(
 
 
 def io(
-    io: Distribution,
+    io: 'Distribution',
     *,
-    draw: Literal['attempt', 'request'] | None = None,
-    each: Duration | None = None,
-) -> BuiltStep:
+    draw: "Literal['attempt', 'request'] | None" = None,
+    each: 'Duration | None' = None,
+) -> 'BuiltStep':
     """Return the step `io`.
 
     `cpu`, `io`: a distribution of CPU time, or of waiting; `each` is added for each item of a batch.
@@ -553,18 +553,18 @@ def io(
 
 
 def lock(
-    store: str,
+    store: 'str',
     *,
-    key: str,
-    steps: Sequence[Step],
-    lease: Duration | None = None,
-    wait: Duration | None = None,
-    mode: Literal['exclusive', 'optimistic', 'row', 'shared'] | None = None,
-    rows: Integer | str | None = None,
-    attempts: Integer | str | None = None,
-    by: str | None = None,
-    table: str | None = None,
-) -> BuiltStep:
+    key: 'str',
+    steps: 'Sequence[Step]',
+    lease: 'Duration | None' = None,
+    wait: 'Duration | None' = None,
+    mode: "Literal['exclusive', 'optimistic', 'row', 'shared'] | None" = None,
+    rows: 'Integer | str | None' = None,
+    attempts: 'Integer | str | None' = None,
+    by: 'str | None' = None,
+    table: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `lock`.
 
     `lock: {store: locks, key: orders, steps: […]}`: runs the steps while the process holds the lock; `lease` (`60s`) is how long the lock outlives a silent process; after `wait` (no limit, or the store's own) the step fails. In `postgres` it is a transaction.
@@ -585,9 +585,9 @@ def lock(
 
 
 def lognormal(
-    mean: Duration,
-    cv: Number | str,
-) -> BuiltDistribution:
+    mean: 'Duration',
+    cv: 'Number | str',
+) -> 'BuiltDistribution':
     """Lognormal with the given mean and coefficient of variation: σ² = ln(1 + cv²), μ = ln(mean) - σ²/2.
 
     Args:
@@ -598,26 +598,26 @@ def lognormal(
 
 
 def mixture(
-    components: Sequence[DistributionMixtureComponentsItemDict],
-) -> BuiltDistribution:
+    components: 'Sequence[DistributionMixtureComponentsItemDict]',
+) -> 'BuiltDistribution':
     """One of several distributions, at random by weight. A mixture within a mixture is flattened."""
     return cast("BuiltDistribution", named_value("mixture", locals(), "components"))
 
 
 def mmpp(
-    states: Sequence[ArrivalsMmppStatesItemDict],
-) -> BuiltArrivals:
+    states: 'Sequence[ArrivalsMmppStatesItemDict]',
+) -> 'BuiltArrivals':
     """Markov-modulated Poisson process: bursts (Fischer & Meier-Hellstern, Performance Evaluation 18, 1993)."""
     return cast("BuiltArrivals", named_value("mmpp", locals(), "states"))
 
 
 def mutex(
-    key: str,
+    key: 'str',
     *,
-    steps: Sequence[Step],
-    mode: Literal['exclusive', 'shared'] | None = None,
-    wait: Duration | None = None,
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+    mode: "Literal['exclusive', 'shared'] | None" = None,
+    wait: 'Duration | None' = None,
+) -> 'BuiltStep':
     """Return the step `mutex`.
 
     `mutex: {key: index, steps: […]}`: runs the steps under a lock of the instance's own process, in order of arrival; `mode: shared` is the read side of a read-write lock; after `wait` (no limit) the step fails.
@@ -632,9 +632,9 @@ def mutex(
 
 
 def normal(
-    mean: Duration,
-    sd: Duration,
-) -> BuiltDistribution:
+    mean: 'Duration',
+    sd: 'Duration',
+) -> 'BuiltDistribution':
     """A normal distribution truncated at 0, with the given mean and standard deviation *after* truncation.
 
     Args:
@@ -645,8 +645,8 @@ def normal(
 
 
 def once(
-    at: Duration,
-) -> BuiltArrivals:
+    at: 'Duration',
+) -> 'BuiltArrivals':
     """One job that starts at a given time, and is judged by its duration. `run.load` does not multiply it.
 
     Args:
@@ -656,8 +656,8 @@ def once(
 
 
 def outbox(
-    outbox: str,
-) -> BuiltStep:
+    outbox: 'str',
+) -> 'BuiltStep':
     """Return the step `outbox`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -669,13 +669,13 @@ def outbox(
 
 
 def parallel(
-    of: Sequence[Step | Sequence[Step]],
+    of: 'Sequence[Step | Sequence[Step]]',
     *,
-    times: Integer | str | None = None,
-    need: Integer | str | None = None,
-    rest: Literal['cancel', 'continue'] | None = None,
-    optional: bool | str | None = None,
-) -> BuiltStep:
+    times: 'Integer | str | None' = None,
+    need: 'Integer | str | None' = None,
+    rest: "Literal['cancel', 'continue'] | None" = None,
+    optional: 'bool | str | None' = None,
+) -> 'BuiltStep':
     """Return the step `parallel`.
 
     `parallel: [BRANCH, …]`: all at once; a branch is a step or a list of steps.
@@ -695,10 +695,10 @@ def parallel(
 
 
 def pareto(
-    shape: Number | str,
-    mean: Duration | None = None,
-    minimum: Duration | None = None,
-) -> BuiltDistribution:
+    shape: 'Number | str',
+    mean: 'Duration | None' = None,
+    minimum: 'Duration | None' = None,
+) -> 'BuiltDistribution':
     """Power tail, P(X > x) = (minimum / x)^shape (Pareto type I).
 
     Args:
@@ -711,39 +711,39 @@ def pareto(
 
 def percentiles(
     *,
-    p1: Duration | None = None,
-    p2: Duration | None = None,
-    p5: Duration | None = None,
-    p10: Duration | None = None,
-    p15: Duration | None = None,
-    p20: Duration | None = None,
-    p25: Duration | None = None,
-    p30: Duration | None = None,
-    p35: Duration | None = None,
-    p40: Duration | None = None,
-    p45: Duration | None = None,
-    p50: Duration | None = None,
-    p55: Duration | None = None,
-    p60: Duration | None = None,
-    p65: Duration | None = None,
-    p70: Duration | None = None,
-    p75: Duration | None = None,
-    p80: Duration | None = None,
-    p85: Duration | None = None,
-    p90: Duration | None = None,
-    p95: Duration | None = None,
-    p96: Duration | None = None,
-    p97: Duration | None = None,
-    p97_5: Duration | None = None,
-    p98: Duration | None = None,
-    p99: Duration | None = None,
-    p99_5: Duration | None = None,
-    p99_9: Duration | None = None,
-    p99_95: Duration | None = None,
-    p99_99: Duration | None = None,
-    p99_999: Duration | None = None,
-    max: Duration | None = None,
-) -> BuiltDistribution:
+    p1: 'Duration | None' = None,
+    p2: 'Duration | None' = None,
+    p5: 'Duration | None' = None,
+    p10: 'Duration | None' = None,
+    p15: 'Duration | None' = None,
+    p20: 'Duration | None' = None,
+    p25: 'Duration | None' = None,
+    p30: 'Duration | None' = None,
+    p35: 'Duration | None' = None,
+    p40: 'Duration | None' = None,
+    p45: 'Duration | None' = None,
+    p50: 'Duration | None' = None,
+    p55: 'Duration | None' = None,
+    p60: 'Duration | None' = None,
+    p65: 'Duration | None' = None,
+    p70: 'Duration | None' = None,
+    p75: 'Duration | None' = None,
+    p80: 'Duration | None' = None,
+    p85: 'Duration | None' = None,
+    p90: 'Duration | None' = None,
+    p95: 'Duration | None' = None,
+    p96: 'Duration | None' = None,
+    p97: 'Duration | None' = None,
+    p97_5: 'Duration | None' = None,
+    p98: 'Duration | None' = None,
+    p99: 'Duration | None' = None,
+    p99_5: 'Duration | None' = None,
+    p99_9: 'Duration | None' = None,
+    p99_95: 'Duration | None' = None,
+    p99_99: 'Duration | None' = None,
+    p99_999: 'Duration | None' = None,
+    max: 'Duration | None' = None,
+) -> 'BuiltDistribution':
     """`{p50: 180ms, p99: 1.9s}`: half of the samples are at most 180 ms, and 99% at most 1.9 s; lognormal in between.
 
     Args:
@@ -784,8 +784,8 @@ def percentiles(
 
 
 def poisson(
-    rate: str,
-) -> BuiltArrivals:
+    rate: 'str',
+) -> 'BuiltArrivals':
     """Poisson arrivals, as from many independent users: the gaps between requests are exponential.
 
     Args:
@@ -795,13 +795,13 @@ def poisson(
 
 
 def publish(
-    publish: str,
+    publish: 'str',
     *,
-    confirm: bool | str | None = None,
-    optional: bool | str | None = None,
-    by: str | None = None,
-    endpoint: str | None = None,
-) -> BuiltStep:
+    confirm: 'bool | str | None' = None,
+    optional: 'bool | str | None' = None,
+    by: 'str | None' = None,
+    endpoint: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `publish`.
 
     `publish: jobs.mail`: a message for a queue; waits until the broker has confirmed it, unless `confirm: false`.
@@ -817,10 +817,10 @@ def publish(
 
 
 def purge(
-    purge: str,
+    purge: 'str',
     *,
-    by: str | None = None,
-) -> BuiltStep:
+    by: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `purge`.
 
     `purge: SERVICE`, `purge: self`: removes the request's key from local caches.
@@ -833,11 +833,11 @@ def purge(
 
 
 def ramp(
-    from_: str,
-    to: str,
-    over: Duration,
-    at: Duration | None = None,
-) -> BuiltArrivals:
+    from_: 'str',
+    to: 'str',
+    over: 'Duration',
+    at: 'Duration | None' = None,
+) -> 'BuiltArrivals':
     """The rate changes from one value to another in a straight line, and is constant before and after.
 
     Args:
@@ -850,16 +850,16 @@ def ramp(
 
 
 def rate_table(
-    file: str | Path,
-    counts: str | Sequence[str] | None = None,
-    rates: str | Sequence[str] | None = None,
-    counter: str | Sequence[str] | None = None,
-    column: str | Sequence[str] | None = None,
-    unit: Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None = None,
-    period: Duration | None = None,
-    per: Duration | None = None,
-    skip: Duration | None = None,
-) -> BuiltArrivals:
+    file: 'str | Path',
+    counts: 'str | Sequence[str] | None' = None,
+    rates: 'str | Sequence[str] | None' = None,
+    counter: 'str | Sequence[str] | None' = None,
+    column: 'str | Sequence[str] | None' = None,
+    unit: "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None" = None,
+    period: 'Duration | None' = None,
+    per: 'Duration | None' = None,
+    skip: 'Duration | None' = None,
+) -> 'BuiltArrivals':
     """The rate follows a table of counts or rates over time, as CloudWatch, Grafana and Prometheus export it.
 
     Args:
@@ -877,8 +877,8 @@ def rate_table(
 
 
 def read_model(
-    read_model: ReadModelActionForm,
-) -> BuiltStep:
+    read_model: 'ReadModelActionForm',
+) -> 'BuiltStep':
     """Return the step `read_model`.
 
     `read_model: {outdate: NAME}`, `{update: NAME}`, `{read: NAME}`: counts the stale reads of a read model.
@@ -890,14 +890,14 @@ def read_model(
 
 
 def relay(
-    store: str,
+    store: 'str',
     *,
-    steps: Sequence[Step],
-    mode: Literal['poll', 'tail'] | None = None,
-    every: Duration | None = None,
-    batch: Integer | str | None = None,
-    checkpoint: Duration | None = None,
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+    mode: "Literal['poll', 'tail'] | None" = None,
+    every: 'Duration | None' = None,
+    batch: 'Integer | str | None' = None,
+    checkpoint: 'Duration | None' = None,
+) -> 'BuiltStep':
     """Return the step `relay`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -914,8 +914,8 @@ def relay(
 
 
 def renewal(
-    gap: Distribution,
-) -> BuiltArrivals:
+    gap: 'Distribution',
+) -> 'BuiltArrivals':
     """Independent gaps of one distribution; request 0 comes after gap 0 (an ordinary renewal process from time 0).
 
     Args:
@@ -925,10 +925,10 @@ def renewal(
 
 
 def repeat(
-    times: Integer | str | Mapping[Any, Number | str],
+    times: 'Integer | str | Mapping[Any, Number | str]',
     *,
-    steps: Sequence[Step],
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+) -> 'BuiltStep':
     """Return the step `repeat`.
 
     `repeat: {times: 3, steps: […]}`: sequentially; at most 4 levels deep. `times: 2..8` draws the number, `times: {1: 70%, 2..8: 30%}` with weights.
@@ -941,11 +941,11 @@ def repeat(
 
 
 def replay(
-    file: str | Path | None = None,
-    column: str | Sequence[str] | None = None,
-    unit: Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None = None,
-    values: Sequence[Duration] | Array | None = None,
-) -> BuiltDistribution:
+    file: 'str | Path | None' = None,
+    column: 'str | Sequence[str] | None' = None,
+    unit: "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None" = None,
+    values: 'Sequence[Duration] | Array | None' = None,
+) -> 'BuiltDistribution':
     """Recorded values in order: request number i takes value i, and the sequence repeats after the last value.
 
     Args:
@@ -957,13 +957,13 @@ def replay(
 
 
 def saga(
-    stages: Sequence[StageForm],
+    stages: 'Sequence[StageForm]',
     *,
-    log: str | None = None,
-    attempts: Integer | str | None = None,
-    backoff: Duration | None = None,
-    by: str | None = None,
-) -> BuiltStep:
+    log: 'str | None' = None,
+    attempts: 'Integer | str | None' = None,
+    backoff: 'Duration | None' = None,
+    by: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `saga`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -979,9 +979,9 @@ def saga(
 
 
 def scaled(
-    of: Distribution,
-    times: Number | str,
-) -> BuiltDistribution:
+    of: 'Distribution',
+    times: 'Number | str',
+) -> 'BuiltDistribution':
     """Another distribution times a factor: the same shape, slower or faster.
 
     Args:
@@ -992,43 +992,43 @@ def scaled(
 
 
 def scatter(
-    scatter: str,
+    scatter: 'str',
     *,
-    cache: Cache | None = None,
-    hedge: Hedge | None = None,
-    breaker: Breaker | None = None,
-    eject: Eject | None = None,
-    subset: Subset | None = None,
-    locality: Locality | None = None,
-    stick: Stick | None = None,
-    limit: Limit | None = None,
-    profile: str | None = None,
-    balance: Balance | None = None,
-    mirror: Literal['none'] | MirrorForm | None = None,
-    balance_by: Literal['connection', 'request'] | None = None,
-    timeout: Literal['none'] | Duration | None = None,
-    read_timeout: Literal['none'] | Duration | None = None,
-    total_timeout: Literal['none'] | Duration | None = None,
-    deadline: Literal['none'] | Duration | None = None,
-    on_timeout: Literal['abandon', 'cancel'] | None = None,
-    retry: Retry | None = None,
-    transport: Transport | None = None,
-    bandwidth: str | None = None,
-    max_response_size: Literal['none'] | Number | str | None = None,
-    pool_per: Literal['instance', 'process'] | None = None,
-    limit_counts: Literal['attempts', 'calls'] | None = None,
-    edns: bool | str | None = None,
-    health: Health | None = None,
-    filters: Filters | None = None,
-    need: Literal['all'] | Integer | str | Number | None = None,
-    rest: Literal['cancel', 'continue', 'wait'] | None = None,
-    optional: bool | str | None = None,
-    by: str | None = None,
-    server_cpu: Distribution | None = None,
-    keys: Integer | str | None = None,
-    steps: Sequence[Step] | None = None,
-    table: str | None = None,
-) -> BuiltStep:
+    cache: 'Cache | None' = None,
+    hedge: 'Hedge | None' = None,
+    breaker: 'Breaker | None' = None,
+    eject: 'Eject | None' = None,
+    subset: 'Subset | None' = None,
+    locality: 'Locality | None' = None,
+    stick: 'Stick | None' = None,
+    limit: 'Limit | None' = None,
+    profile: 'str | None' = None,
+    balance: 'Balance | None' = None,
+    mirror: "Literal['none'] | MirrorForm | None" = None,
+    balance_by: "Literal['connection', 'request'] | None" = None,
+    timeout: "Literal['none'] | Duration | None" = None,
+    read_timeout: "Literal['none'] | Duration | None" = None,
+    total_timeout: "Literal['none'] | Duration | None" = None,
+    deadline: "Literal['none'] | Duration | None" = None,
+    on_timeout: "Literal['abandon', 'cancel'] | None" = None,
+    retry: 'Retry | None' = None,
+    transport: 'Transport | None' = None,
+    bandwidth: 'str | None' = None,
+    max_response_size: "Literal['none'] | Number | str | None" = None,
+    pool_per: "Literal['instance', 'process'] | None" = None,
+    limit_counts: "Literal['attempts', 'calls'] | None" = None,
+    edns: 'bool | str | None' = None,
+    health: 'Health | None' = None,
+    filters: 'Filters | None' = None,
+    need: "Literal['all'] | Integer | str | Number | None" = None,
+    rest: "Literal['cancel', 'continue', 'wait'] | None" = None,
+    optional: 'bool | str | None' = None,
+    by: 'str | None' = None,
+    server_cpu: 'Distribution | None' = None,
+    keys: 'Integer | str | None' = None,
+    steps: 'Sequence[Step] | None' = None,
+    table: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `scatter`.
 
     `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
@@ -1074,12 +1074,12 @@ def scatter(
 
 
 def select(
-    send: str | Sequence[str],
+    send: 'str | Sequence[str]',
     *,
-    reply: bool | str | None = None,
-    timeout: Duration | None = None,
-    else_: Sequence[Step] | None = None,
-) -> BuiltStep:
+    reply: 'bool | str | None' = None,
+    timeout: 'Duration | None' = None,
+    else_: 'Sequence[Step] | None' = None,
+) -> 'BuiltStep':
     """Return the step `select`.
 
     `select: {send: CHANNEL, timeout: 10ms, else: […]}`: a `send` to one of several channels, which runs `else` after `timeout` (by default at once) if none is ready.
@@ -1094,10 +1094,10 @@ def select(
 
 
 def send(
-    send: str,
+    send: 'str',
     *,
-    reply: bool | str | None = None,
-) -> BuiltStep:
+    reply: 'bool | str | None' = None,
+) -> 'BuiltStep':
     """Return the step `send`.
 
     `send: CHANNEL`: waits until a channel of the service takes the work; with `reply: true`, until it and all forwarded work have ended, and then fails if any of it failed.
@@ -1110,8 +1110,8 @@ def send(
 
 
 def sequential(
-    keys: Integer | str,
-) -> BuiltKeys:
+    keys: 'Integer | str',
+) -> 'BuiltKeys':
     """Each request has the next new key after the `keys` that exist, as with timestamps or auto-increment IDs.
 
     Args:
@@ -1121,9 +1121,9 @@ def sequential(
 
 
 def shifted(
-    of: Distribution,
-    plus: Duration,
-) -> BuiltDistribution:
+    of: 'Distribution',
+    plus: 'Duration',
+) -> 'BuiltDistribution':
     """Another distribution plus a constant, such as a minimum latency.
 
     Args:
@@ -1134,11 +1134,11 @@ def shifted(
 
 
 def spike(
-    base: str,
-    peak: str,
-    at: Duration,
-    for_: Duration,
-) -> BuiltArrivals:
+    base: 'str',
+    peak: 'str',
+    at: 'Duration',
+    for_: 'Duration',
+) -> 'BuiltArrivals':
     """A base arrival rate, replaced by a higher or lower rate during [at, at + for).
 
     Args:
@@ -1151,23 +1151,23 @@ def spike(
 
 
 def steps(
-    steps: Sequence[ArrivalsStepsStepsItemDict],
-) -> BuiltArrivals:
+    steps: 'Sequence[ArrivalsStepsStepsItemDict]',
+) -> 'BuiltArrivals':
     """A stepwise arrival rate: each rate holds until the next step. There is no traffic before the first step."""
     return cast("BuiltArrivals", named_value("steps", locals(), "steps"))
 
 
 def trace(
-    file: str | Path,
-    column: str | Sequence[str] | None = None,
-    unit: Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None = None,
-    from_zero: bool | str | None = None,
-    endpoint: str | Sequence[str] | None = None,
-    key: str | Sequence[str] | None = None,
-    size: str | Sequence[str] | None = None,
-    repeat: Duration | None = None,
-    fields: str | Sequence[str] | Mapping[Any, str | Sequence[str]] | None = None,
-) -> BuiltArrivals:
+    file: 'str | Path',
+    column: 'str | Sequence[str] | None' = None,
+    unit: "Literal['d', 'h', 'min', 'ms', 'ns', 's', 'us', 'µs'] | None" = None,
+    from_zero: 'bool | str | None' = None,
+    endpoint: 'str | Sequence[str] | None' = None,
+    key: 'str | Sequence[str] | None' = None,
+    size: 'str | Sequence[str] | None' = None,
+    repeat: 'Duration | None' = None,
+    fields: 'str | Sequence[str] | Mapping[Any, str | Sequence[str]] | None' = None,
+) -> 'BuiltArrivals':
     """One request for each row of a file, in the order of their times.
 
     Args:
@@ -1185,12 +1185,12 @@ def trace(
 
 
 def transaction(
-    store: str,
+    store: 'str',
     *,
-    steps: Sequence[Step],
-    by: str | None = None,
-    table: str | None = None,
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+    by: 'str | None' = None,
+    table: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `transaction`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -1205,12 +1205,12 @@ def transaction(
 
 
 def two_phase_commit(
-    stores: str | Sequence[str],
+    stores: 'str | Sequence[str]',
     *,
-    steps: Sequence[Step],
-    log: str | None = None,
-    by: str | None = None,
-) -> BuiltStep:
+    steps: 'Sequence[Step]',
+    log: 'str | None' = None,
+    by: 'str | None' = None,
+) -> 'BuiltStep':
     """Return the step `two_phase_commit`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -1225,10 +1225,10 @@ def two_phase_commit(
 
 
 def undo(
-    undo: str,
+    undo: 'str',
     *,
-    barrier: bool | str | None = None,
-) -> BuiltStep:
+    barrier: 'bool | str | None' = None,
+) -> 'BuiltStep':
     """Return the step `undo`.
 
     `effect`, `undo`, `transaction`, `idempotent`, `outbox`, `relay`, `saga`, `two_phase_commit`: business effects, and the patterns that keep them consistent.
@@ -1241,10 +1241,10 @@ def undo(
 
 
 def uniform(
-    low: Duration | Integer | str | None = None,
-    high: Duration | None = None,
-    keys: Integer | str | None = None,
-) -> Any:
+    low: 'Duration | Integer | str | None' = None,
+    high: 'Duration | None' = None,
+    keys: 'Integer | str | None' = None,
+) -> 'Any':
     """All keys are equally likely.
 
     Any value between two bounds, all equally likely.
@@ -1258,9 +1258,9 @@ def uniform(
 
 
 def weibull(
-    mean: Duration,
-    shape: Number | str,
-) -> BuiltDistribution:
+    mean: 'Duration',
+    shape: 'Number | str',
+) -> 'BuiltDistribution':
     """Weibull distribution: shape 1 is exponential, and a shape below 1 has a heavier tail.
 
     Args:
@@ -1271,9 +1271,9 @@ def weibull(
 
 
 def zipf(
-    keys: Integer | str,
-    exponent: Number | str | None = None,
-) -> BuiltKeys:
+    keys: 'Integer | str',
+    exponent: 'Number | str | None' = None,
+) -> 'BuiltKeys':
     """The k-th most popular key is drawn in proportion to 1/k^exponent, as pages and objects on the web are (Breslau et al., Web Caching and Zipf-like Distributions, INFOCOM 1999: exponents of 0.64 to 0.83).
 
     Args:

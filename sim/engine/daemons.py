@@ -56,7 +56,7 @@ class Daemon:
     """Whether this daemon acts for the Kubernetes pod, and so learns of the pod's termination before the process gets
     SIGTERM (`sim.engine.lifecycle.stops`)."""
 
-    def __init__(self, cluster: Cluster, host: str, name: str) -> None:
+    def __init__(self, cluster: "Cluster", host: str, name: str) -> None:
         self.cluster = cluster
         self.host = host
         self.address = f"{host}/{name}"

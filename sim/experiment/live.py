@@ -33,7 +33,7 @@ plane."""
 
 
 def follow(
-    model: Model | ScenarioLike,
+    model: "Model | ScenarioLike",
     watch: Callable[[Series], None],
     replication: int = 0,
     *,
@@ -86,7 +86,7 @@ def follow(
 
 
 def trace_requests(
-    scenario: ScenarioLike | Results,
+    scenario: "ScenarioLike | Results",
     variant: str | None = None,
     replication: int = 0,
     *,

@@ -134,7 +134,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         from_s: float | None = None,
         until_s: float | None = None,
         detailed: bool = False,
-    ) -> EventLog:
+    ) -> "EventLog":
         """Simulate a run again, and return its messages, state changes and faults in a window.
 
         By default that surrounds the first violation that a workload has found, or else is the first measured second.
@@ -154,7 +154,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         confirm_saved_run(self, run, model, "events")
         return violation_log(model, *found, detailed) if found else window_log(model, run, from_s, until_s, detailed)
 
-    def summary(self) -> pd.DataFrame:
+    def summary(self) -> "pd.DataFrame":
         """Return the main metrics, one row per variant and traffic class (index: `variant`, `source`).
 
         Rates are per second, latencies in seconds, and shares from 0 to 1. `_half_width` columns give the 95 %
@@ -180,7 +180,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         ]
         return tables.make_data_frame(rows).set_index(["variant", "source"])
 
-    def flows(self, *, each: bool = False) -> pd.DataFrame:
+    def flows(self, *, each: bool = False) -> "pd.DataFrame":
         """Return one row per variant and flow (index: `variant`, `flow`).
 
         A flow is an endpoint that a traffic class calls, or one kind of job at a consumer, channel worker or relay.
@@ -194,7 +194,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         """
         return flows_table(self, each)
 
-    def resources(self) -> pd.DataFrame:
+    def resources(self) -> "pd.DataFrame":
         """Return one row per variant, limited resource and flow that uses it (index: `variant`, `resource`, `flow`).
 
         `held` is the mean number of the resource's units that the flow held, and `waiting` the mean number of its
@@ -203,7 +203,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         """
         return resources_table(self)
 
-    def to_networkx(self, variant: str | None = None) -> nx.DiGraph:
+    def to_networkx(self, variant: str | None = None) -> "nx.DiGraph":
         """Return the call graph of a variant, by default the first, measured over all runs after the warm-up.
 
         Nodes have the `kind` `source` or `service`; a traffic class with a service's name is called `traffic.NAME`.
@@ -215,7 +215,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         runs = self.of(self.variants[0] if variant is None else variant)
         return measured_graph(self, runs[0].variant)
 
-    def network_graph(self, variant: str | None = None) -> nx.DiGraph:
+    def network_graph(self, variant: str | None = None) -> "nx.DiGraph":
         """Return the network of a variant, by default the first, with its loads over all runs after the warm-up.
 
         Vertices are zones, racks or those of a topology, with `nodes`, `sources`, `host`, and where known `zone` and
@@ -228,7 +228,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         return loaded_network(self, variant)
 
-    def control(self) -> pd.DataFrame:
+    def control(self) -> "pd.DataFrame":
         """Return the log of control-plane events, one row per event.
 
         It holds the true state changes of instances (component `truth`), the decisions of registries, and the changes
@@ -236,7 +236,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         """
         return tables.concat_runs(self.runs, lambda run: run.control)
 
-    def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> pd.DataFrame:
+    def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> "pd.DataFrame":
         """Return service-discovery metrics, one row per variant and measure, with 95 % intervals. Times are in seconds.
 
         `seen` and `unseen` count the completed and uncompleted events behind a time. docs/reference/registries.md
@@ -281,7 +281,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         found = {variant: [text for run in self.of(variant) for text in run.violations] for variant in self.variants}
         return {variant: texts for variant, texts in found.items() if texts}
 
-    def requests(self) -> pd.DataFrame:
+    def requests(self) -> "pd.DataFrame":
         """Return the recorded requests, with `warmup` marked. Raises: DsimError if `run.record` is `none`."""
         recorded = [run for run in self.runs if run.requests is not None]
         if not recorded:
@@ -290,7 +290,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
             recorded, lambda run: tables.mark_warmup(run, tables.recorded_requests_table(run), "intended_s")
         )
 
-    def availability(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
+    def availability(self, *, down_below: float = DOWN_BELOW) -> "pd.DataFrame":
         """Return availability, one row per variant and traffic class (kind `source`) or service (as its callers see
         it).
 
@@ -303,11 +303,11 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         """
         return availability_table(availability_reports(self, down_below))
 
-    def downtime(self, *, down_below: float = DOWN_BELOW) -> pd.DataFrame:
+    def downtime(self, *, down_below: float = DOWN_BELOW) -> "pd.DataFrame":
         """Return one row per downtime episode, with its start and end in seconds and the faults that were active."""
         return downtime_table(self, down_below)
 
-    def burn_rate(self, *, over_s: float | None = None) -> pd.DataFrame:
+    def burn_rate(self, *, over_s: float | None = None) -> "pd.DataFrame":
         """Return the error-budget burn rate, one row per run, traffic class with an objective, and time window.
 
         A burn rate of 1 uses the budget exactly as fast as the objective allows.
@@ -323,7 +323,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         *,
         margin: float = 0.05,
         confidence: float = CONFIDENCE,
-        corners: bool | Callable[[Scenario, int], Results] = True,
+        corners: "bool | Callable[[Scenario, int], Results]" = True,
     ) -> Comparison:
         """Compare every variant with the baseline, in pairs on common random numbers.
 

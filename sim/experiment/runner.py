@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 def run_scenario(
-    scenario: ScenarioLike,
+    scenario: "ScenarioLike",
     *,
     variants: Sequence[str] | None = None,
     replications: int | None = None,

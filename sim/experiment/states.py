@@ -117,7 +117,7 @@ class States(NotebookDisplay):
         below = self._estimate_time_share(seconds, sum(int(counts.falls[service][k]) for counts in self.seen))
         return Estimate(1.0 - below.value, 1.0 - below.high, 1.0 - below.low, below.reason)
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per state: the running instances of each service, probability, mean duration (s) and visits.
 
         Estimates have `_low` and `_high` columns for their 95 % intervals.

@@ -176,7 +176,7 @@ class LiveRun:
         chosen = list(rows.values()) if traffic is None else [rows[_known("traffic", traffic, rows)]]
         replace_arrivals(self.cluster.env, chosen, factor)
 
-    def inject(self, fault: Fault | None = None, /, *, for_: Duration | None = None, **keys: Any) -> None:
+    def inject(self, fault: "Fault | None" = None, /, *, for_: Duration | None = None, **keys: Any) -> None:
         """Start a fault now, with the keys of an entry of `failures`: `inject(crash="db-1", for_="10s")`.
 
         Without `for_` it lasts until the end. Raises: DsimError.

@@ -263,7 +263,7 @@ class System(Settings, Component):
                     text = f"{service.name} asks for a lease of {asked} {use}"
                     yield f"{text}; must be at least {least}, as {self.kind} demands"
 
-    def start(self, cluster: Cluster) -> None:
+    def start(self, cluster: "Cluster") -> None:
         """Start the daemons of this registry or store, before time 0."""
 
     def probes(self, scope: RegistryScope, services: tuple[Service, ...]) -> tuple[Probe, ...]:

@@ -4,11 +4,14 @@ import ast
 import inspect
 import re
 from annotationlib import Format
+from contextlib import suppress
+from pkgutil import resolve_name
 
 import pytest
 from typer.main import get_group
 
 import sim
+from sim import build
 from sim.ui.cli import app
 from tests.tidy.sources import members_on_page
 from tools.reference import DOCS, api, builder, generate
@@ -25,6 +28,21 @@ def read(page: str) -> str:
 def test_generated_pages_are_current() -> None:
     stale = [str(path.relative_to(DOCS.parent)) for path, text in generate().items() if path.read_text("utf-8") != text]
     assert not stale, f"{stale} are out of date; run make generated"
+
+
+def test_ipython_can_show_each_documented_signature() -> None:
+    """Otherwise, quote the annotation whose type only type checkers import."""
+    found = [*(getattr(sim, name) for name in sim.__all__), *api.result_classes()]
+    found += [*vars(sim.Results.plot.fget(object())).values(), *(getattr(build, name) for name in build.__all__)]
+    for module, names in (api.PLUGIN_API | api.NOTEBOOK_API).items():
+        found += [resolve_name(f"{module}:{name}") for name in names]
+    for cls in [one for one in found if inspect.isclass(one) and one.__module__.startswith("sim.")]:
+        found += [getattr(cls, name, None) for name in api.listed_members(cls)]
+    signatures = []
+    for one in filter(callable, found):
+        with suppress(ValueError):  # an exception has no signature
+            signatures.append(inspect.signature(one))
+    assert len(signatures) > 500
 
 
 def test_the_generated_builder_is_current() -> None:

@@ -21,6 +21,7 @@ import sim
 from sim.kernel.rpc.hooked import HookPlugin
 from sim.search.challenges.challenge import Challenge
 from sim.workloads import Workload
+from tools.reference.annotations import parse_unquoted
 from tools.reference.markdown import code, from_docstring, page, table
 from tools.reference.unlisted import unlisted_members
 
@@ -246,7 +247,7 @@ def result_classes() -> list[type]:
 def _plots() -> Iterator[str]:
     """Describe the members of `Results.plot`: functions that are bound to the results, and closures."""
     for name, plot in sorted(vars(sim.Results.plot.fget(object())).items()):
-        node = ast.parse(textwrap.dedent(inspect.getsource(plot))).body[0]
+        node = parse_unquoted(textwrap.dedent(inspect.getsource(plot))).body[0]
         if inspect.ismethod(plot):
             del node.args.args[0]
         yield from _function("###", f"Results.plot.{name}", (node, ast.get_docstring(node) or ""))
@@ -373,7 +374,7 @@ def _wrapped_signature(attribute: object) -> str:
     """Return the signature of the method that an attribute wraps, as a command of the Redis client does, or nothing."""
     if not inspect.isfunction(method := getattr(attribute, "__wrapped__", None)):
         return ""
-    node = ast.parse(textwrap.dedent(inspect.getsource(method))).body[0]
+    node = parse_unquoted(textwrap.dedent(inspect.getsource(method))).body[0]
     return f"({', '.join(_parameters(node.args))}) -> {ast.unparse(node.returns)}"
 
 
@@ -400,7 +401,7 @@ def _find(module: str, name: str) -> Definition:
 def _source(module: str) -> list[ast.stmt]:
     """Return the statements of a module, with the values of constants in place of their names as defaults."""
     namespace = vars(import_module(module))
-    body = ast.parse(Path(namespace["__file__"]).read_text("utf-8")).body
+    body = parse_unquoted(Path(namespace["__file__"]).read_text("utf-8")).body
 
     def resolved(default: ast.expr | None) -> ast.expr | None:
         value = namespace.get(default.id) if isinstance(default, ast.Name) else None

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 from sim.core.parameters import Parameterized
 from sim.scenario.yaml.python_messages import argument_name
 from sim.scenario.yaml.python_values import METHODS
+from tools.reference.annotations import parse_unquoted
 from tools.reference.builder_types import FAMILIES, Types, class_name, entry_schema
 from tools.reference.keys import _below
 
@@ -44,7 +45,8 @@ class Argument(NamedTuple):
 
     def __str__(self) -> str:
         is_optional = self.default == "None" and not self.annotation.endswith("None")
-        text = f"{argument_name(self.key)}: {self.annotation}{' | None' if is_optional else ''}"
+        annotation = f"{self.annotation} | None" if is_optional else self.annotation
+        text = f"{argument_name(self.key)}: {annotation!r}"  # quoted, since only type checkers import the types
         return f"{text} = {self.default}" if self.default else text
 
 
@@ -65,7 +67,7 @@ def modules(schema: Any = None) -> dict[Path, str]:
 
 
 def _module(summary: str, imports: str, body: str, types: Types) -> str:
-    names = {node.id for node in ast.walk(ast.parse(body)) if isinstance(node, ast.Name)}
+    names = {node.id for node in ast.walk(parse_unquoted(body)) if isinstance(node, ast.Name)}
     used = sorted(names & set(re.findall(r"^(?:class )?(\w+)", types.module(), re.MULTILINE)))
     return (
         f'{MARK}"""{summary}"""\n\n'
@@ -96,7 +98,7 @@ def _function(name: str, parameters: Sequence[Argument | str], returns: str, sum
     lines = [f"    {argument_name(argument.key)}: {argument.meaning}" for argument in described]
     text = "\n".join([summary, "", "Args:", *lines, ""]) if lines else summary
     signature = "".join(f"    {parameter},\n" for parameter in parameters)
-    return f"def {name}(\n{signature}) -> {returns}:\n" + textwrap.indent(f'"""{text}"""\n{body}\n', "    ")
+    return f"def {name}(\n{signature}) -> {returns!r}:\n" + textwrap.indent(f'"""{text}"""\n{body}\n', "    ")
 
 
 def _methods(types: Types) -> Iterator[str]:

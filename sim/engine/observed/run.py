@@ -281,11 +281,11 @@ class Run:
     """The control plane's events, in time order."""
     violations: list[str] = field(default_factory=list)
     """The violations that the safety checkers found, one sentence each."""
-    traced: Traced | None = None
+    traced: "Traced | None" = None
     """The traced requests, if tracing was requested."""
     blame: list[Blame] = field(default_factory=list)
     """Where failed and slow requests lost their time; only in the runs of experiments."""
-    sample: AttemptSample | None = None
+    sample: "AttemptSample | None" = None
     """The reduced sample of traced call attempts that the web page draws. Only runs made for the page (brief runs) have
     it, in place of `traced`."""
     sampled: Sequence[SampledPeriod] = ()
@@ -312,7 +312,7 @@ class Run:
     """Further series over the same windows, which are in no released table; None in brief runs."""
     _capacities: dict[str, dict[str, float]] = field(default_factory=dict, compare=False, repr=False, kw_only=True)
     """The capacity of each gauge, by its kind and its name."""
-    _instance_calls: InstanceCalls | None = field(default=None, compare=False, repr=False, kw_only=True)
+    _instance_calls: "InstanceCalls | None" = field(default=None, compare=False, repr=False, kw_only=True)
     """Whose requests each instance received; None without tracing, and in sampled runs."""
     unrecorded: frozenset[Unrecorded] = field(default=frozenset(), compare=False, repr=False, kw_only=True)
     """The measurements that the folder of a loaded run lacks. Their fields are empty or None."""

@@ -64,9 +64,9 @@ class Replications:
     """The detected warm-up if the scenario has `warmup: auto`, otherwise None."""
     stored: int = 0
     """Number of runs that were read from the run store instead of being simulated."""
-    scenario: Scenario | None = None
+    scenario: "Scenario | None" = None
     """The scenario that was run, or None if it is unknown."""
-    outlooks: dict[str, Outlook] = field(default_factory=dict, compare=False)
+    outlooks: "dict[str, Outlook]" = field(default_factory=dict, compare=False)
     """The static analysis (saturation range and uncertain parameters) of each variant that was loaded or computed so
     far; see `outlook`."""
 
@@ -74,7 +74,7 @@ class Replications:
     """The outcome of the reruns that tested each variant's cause, as plain data; see `sim.why`."""
     _part: str = field(default="", kw_only=True)
     """What was selected, if the runs have only some flows or periods; see `Selection.compare`."""
-    _saved: SavedScenario | None = field(default=None, kw_only=True, compare=False)
+    _saved: "SavedScenario | None" = field(default=None, kw_only=True, compare=False)
     """The source of the scenario, if the results were loaded from a folder."""
     _plugin_digests: Mapping[str, str] | None = field(default=None, kw_only=True, compare=False)
     _code: object = field(default=None, init=False, compare=False)

@@ -137,7 +137,7 @@ class Selection(NotebookDisplay):
             notes.append(f"nothing of this selection was measured in {listed(lacking)}")
         return tuple(dict.fromkeys(notes))
 
-    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> pd.DataFrame:
+    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> "pd.DataFrame":
         """Return one row per variant, subject, region, time range and measure, with its `value`, and with `low` and
         `high` for its 95 % interval. Times are in seconds, rates per second, shares from 0 to 1, and counts per run.
 
@@ -152,8 +152,8 @@ class Selection(NotebookDisplay):
         return make_data_frame([row.columns() for row in self._rows(measures, every, each=each)])
 
     def plot(
-        self, measures: Names | None = None, *, every: Time | None = None, ax: Axes | Sequence[Axes] | None = None
-    ) -> Figure | Axes | Sequence[Axes]:
+        self, measures: Names | None = None, *, every: Time | None = None, ax: "Axes | Sequence[Axes] | None" = None
+    ) -> "Figure | Axes | Sequence[Axes]":
         """Plot measures over time with their 95 % intervals, and return the new figure, or `ax` if it is given.
 
         Args:
@@ -163,7 +163,7 @@ class Selection(NotebookDisplay):
         drawn: Figure | Axes | Sequence[Axes] = renderers.plot_selection(self, measures, every, ax=ax)
         return drawn
 
-    def downtime_by_cause(self) -> pd.DataFrame:
+    def downtime_by_cause(self) -> "pd.DataFrame":
         """Return the long-run downtime of the selected flows, one row per variant, subject, region and cause.
 
         `downtime_s` is the length of a full outage that would fail as many items, in each `period_s` (`slo.per`, or
@@ -174,12 +174,12 @@ class Selection(NotebookDisplay):
         """
         return cause_table(self._budgets("downtime_by_cause", splits_causes=True))
 
-    def plot_downtime(self, *, ax: Axes | None = None) -> Figure | Axes:
+    def plot_downtime(self, *, ax: "Axes | None" = None) -> "Figure | Axes":
         """Plot `downtime_by_cause` as stacked bars with the objective, and return the new figure, or `ax`."""
         drawn: Figure | Axes = renderers.plot_downtime(self, ax=ax)
         return drawn
 
-    def plot_periods(self, *, ax: Axes | Sequence[Axes] | None = None) -> Figure | Axes | Sequence[Axes]:
+    def plot_periods(self, *, ax: "Axes | Sequence[Axes] | None" = None) -> "Figure | Axes | Sequence[Axes]":
         """Plot the downtime in each period of the objective, such as a month, and return the new figure, or `ax`.
 
         Each variant and subject has a panel, in which the periods that miss the objective stand out.
@@ -226,8 +226,8 @@ class Selection(NotebookDisplay):
         return break_down([("", self._paths)], read_cohort("breakdown", of), replay, self.notes, self._period_text)
 
     def waterfall(
-        self, request: str | int = "slowest", *, variant: str | None = None, ax: Axes | Sequence[Axes] | None = None
-    ) -> Figure | Axes | Sequence[Axes]:
+        self, request: str | int = "slowest", *, variant: str | None = None, ax: "Axes | Sequence[Axes] | None" = None
+    ) -> "Figure | Axes | Sequence[Axes]":
         """Draw one request and its jobs in all selected variants, and return the new figure, or `ax` if it is given.
 
         It replays the first selected replication that has such a request.
@@ -242,7 +242,7 @@ class Selection(NotebookDisplay):
         )
         return drawn
 
-    def network_graph(self, variant: str | None = None) -> nx.DiGraph:
+    def network_graph(self, variant: str | None = None) -> "nx.DiGraph":
         """Return the network with its loads in the selected runs and time, as `Results.network_graph` does for all.
 
         Raises: DsimError if the selection has subjects, since a link's load is measured for all its traffic together.
@@ -256,7 +256,7 @@ class Selection(NotebookDisplay):
             )
         return loaded_network(self._results, variant, self._timing)
 
-    def plot_network(self, variant: str | None = None, *, ax: Axes | None = None) -> Figure | Axes:
+    def plot_network(self, variant: str | None = None, *, ax: "Axes | None" = None) -> "Figure | Axes":
         """Draw `network_graph` as `Results.plot.network` does, and return the new figure, or `ax` if it is given."""
         drawn: Figure | Axes = renderers.simulated_loads(self.network_graph(variant), self._results.title, ax=ax)
         return drawn

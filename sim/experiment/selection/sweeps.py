@@ -34,7 +34,7 @@ Values = tuple[str, ...]
 class SweepSelection:
     """The result of `Sweep.select`. A point that lacks the selected subject or time has no rows."""
 
-    def __init__(self, sweep: Sweep, criteria: Criteria) -> None:
+    def __init__(self, sweep: "Sweep", criteria: Criteria) -> None:
         self._sweep, self._criteria = sweep, criteria
         _, first = next(self._selections())  # a wrong name is reported at once
         self._text = first._text
@@ -65,7 +65,7 @@ class SweepSelection:
         )
         return break_down(sources, read_cohort("breakdown", of), replay, (), next(self._selections())[1]._period_text)
 
-    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> pd.DataFrame:
+    def table(self, measures: Names | None = None, *, every: Time | None = None, each: bool = False) -> "pd.DataFrame":
         """Return the rows of `Selection.table` for all points, with the columns of the swept keys in front."""
         keys = [span.key for span in self._sweep.ranges]
         rows = [
@@ -80,8 +80,8 @@ class SweepSelection:
         measure: str | None = None,
         *,
         kind: Literal["lines", "heatmap"] | None = None,
-        ax: Axes | Sequence[Axes] | None = None,
-    ) -> Figure | Axes | Sequence[Axes]:
+        ax: "Axes | Sequence[Axes] | None" = None,
+    ) -> "Figure | Axes | Sequence[Axes]":
         """Plot one measure along the swept keys, by default the subject's first. See `Sweep.plot` for the rest."""
         if not isinstance(measure, str | None):
             raise DsimError(f'measure: got {measure!r:.60}; a sweep plots one at a time, such as "p99"')

@@ -223,7 +223,7 @@ class Sweep(NotebookDisplay):
         """Return a point's results without simulating, or None if it is invalid. Each call decompresses them anew."""
         return None if self._runs is None else self._runs.results_of((point.variant, point.values))
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per variant, point and traffic class, with `_low` and `_high` columns for each 95 % interval.
 
         A point that could not be run has one row without numbers; `note` says why. A swept key's column has the

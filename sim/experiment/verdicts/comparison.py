@@ -67,12 +67,12 @@ class Comparison(NotebookDisplay, HidesInternals):
     changes: tuple[tuple[Meaning, str, str], ...] = ()
     """Differences from the baseline in the optional measures (`extras`) or in the number of runs that went badly, as
     (meaning, variant, sentence)."""
-    outlooks: Mapping[str, Outlook] = field(default_factory=dict)
+    outlooks: "Mapping[str, Outlook]" = field(default_factory=dict)
     """For each variant, its range of saturation loads and how far its load exceeds the recorded one. Empty if the
     scenario has neither uncertain parameters nor a recorded load."""
     offered_per_s: Mapping[str, float] = field(default_factory=dict)
     """The measured load of each variant in `outlooks`, in requests per second."""
-    robustness: tuple[VerdictRobustness, ...] = ()
+    robustness: "tuple[VerdictRobustness, ...]" = ()
     """Whether the comparison's verdicts also hold with all uncertain parameters pessimistic and with all optimistic.
     Empty if there are no such parameters, or those cases were not simulated."""
     endpoints: tuple[Difference, ...] = ()
@@ -82,7 +82,7 @@ class Comparison(NotebookDisplay, HidesInternals):
     undecided), its `text`, and its `gains` and `losses`. `unshared` lists the work that it adds or removes."""
     part: str = field(default="", kw_only=True)
     """The selection that was compared, such as `during app-2 dies (60 s to 70 s)`; empty for the whole runs."""
-    _paths: PathSource | None = field(default=None, kw_only=True, compare=False)
+    _paths: "PathSource | None" = field(default=None, kw_only=True, compare=False)
     """The followed requests of that selection, for the breakdown of its verdicts."""
     _compare_one: Callable[[str, str, str], Difference] | None = field(default=None, kw_only=True, compare=False)
     """Compares a variant, a subject and a measure that have no cell, from the runs."""
@@ -107,7 +107,7 @@ class Comparison(NotebookDisplay, HidesInternals):
         found = self.overall.get(variant)
         return found.word if found and found.word not in ("equal", "undecided") else ""
 
-    def scorecard(self) -> pd.DataFrame:
+    def scorecard(self) -> "pd.DataFrame":
         """Return the cells from which the verdicts follow, with one row per variant, flow and measure.
 
         `flow` is empty for a measure of the whole system. `before` and `after` are the values of the baseline and the
@@ -160,7 +160,7 @@ class Comparison(NotebookDisplay, HidesInternals):
             f"comparison: got {variant}, {source}, {metric}; must be part of this comparison ({allowed}){why}"
         )
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per variant, traffic class and metric. Each estimate has value, `_low` and `_high` columns."""
         rows = (record_to_row(entry, *entry.columns()) for entry in self.differences)
         return make_data_frame(rows).drop(

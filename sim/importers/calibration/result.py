@@ -71,7 +71,7 @@ class Calibration(_PrintsAnswer):
             ) from None
         write_atomically(path, text.encode())
 
-    def summary(self) -> pd.DataFrame:
+    def summary(self) -> "pd.DataFrame":
         """Return one row per load-test stage, with its figures as measured, and as simulated before and after
         calibration."""
         import pandas as pd

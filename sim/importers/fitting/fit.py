@@ -105,7 +105,7 @@ class Fit(NotebookDisplay):
         folder = self.scenario.file.folder if self.scenario.file else None
         return load_text(self.text, f"{self.scenario.name}.yaml", changes, folder=folder)
 
-    def summary(self) -> pd.DataFrame:
+    def summary(self) -> "pd.DataFrame":
         """Return a table of recorded and simulated statistics, with one row per traffic class."""
         import pandas as pd
 

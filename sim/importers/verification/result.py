@@ -105,7 +105,7 @@ class Verification(_PrintsAnswer):
         rows = [{key: None if value == math.inf else value for key, value in row.items()} for row in rows]
         return {"holds": self.holds, "figures": rows, "refit": dict(self.refit), "notes": list(self.notes)}
 
-    def summary(self) -> pd.DataFrame:
+    def summary(self) -> "pd.DataFrame":
         """Return a table with one row for each figure."""
         import pandas as pd
 

@@ -23,7 +23,7 @@ NOTICEABLE = 0.05
 the saturation load."""
 
 
-def explain_scenario(scenario: ScenarioLike, variant: str | None = None) -> Explanation:
+def explain_scenario(scenario: "ScenarioLike", variant: str | None = None) -> Explanation:
     """Explain one variant of a scenario, by default its baseline. Raises: DsimError for an unknown variant."""
     from sim.scenario import scenario_of
     from sim.scenario.analysis.outlook import outlook

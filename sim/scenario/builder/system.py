@@ -43,7 +43,7 @@ class System(SystemMethods):
         return system
 
     @classmethod
-    def from_graph(cls, graph: nx.Graph, name: str = "system") -> Self:
+    def from_graph(cls, graph: "nx.Graph", name: str = "system") -> Self:
         """Return a system, still without traffic, for a networkx graph.
 
         A directed graph is a call graph. Its nodes are services, with the arguments of `service` as attributes. Its
@@ -54,7 +54,7 @@ class System(SystemMethods):
         system._document |= graph_document(graph)
         return system
 
-    def store(self, name: str, kind: Store) -> str:
+    def store(self, name: str, kind: "Store") -> str:
         """Add a built-in database, cache or broker, such as `{"postgres": {"replicas": 2}}`, and return its name."""
         return self._put("stores", name, kind)
 

@@ -178,7 +178,7 @@ class Capacities(NotebookDisplay):
                 return capacity
         raise DsimError(self.without.get(variant, f"variant {variant!r} was not run"))
 
-    def summary(self) -> pd.DataFrame:
+    def summary(self) -> "pd.DataFrame":
         """Return one row per variant: the capacity as a load factor, in requests per second and in users, with 95 %
         intervals."""
         rows = [
@@ -191,7 +191,7 @@ class Capacities(NotebookDisplay):
         ]
         return make_data_frame(rows).set_index("variant")
 
-    def curve(self) -> pd.DataFrame:
+    def curve(self) -> "pd.DataFrame":
         """Return one row per variant and simulated load, with the metrics of the claim."""
         return make_data_frame(
             {"variant": capacity.variant, "load": point.load, "offered_per_s": point.offered_per_s}

@@ -58,7 +58,7 @@ class ClassResults(NotebookDisplay):
             for grade in self.grades
         ]
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per solution, with its `status`, its passed tests and the `reason` for a failure."""
         return make_data_frame(self.grade_rows())
 

@@ -128,7 +128,7 @@ class Grade(NotebookDisplay):
         """Return the rows of `to_frame` as plain data."""
         return [{"test": t.name, "passed": t.is_passed, "measured": t.measured, "runs": t.runs} for t in self.tests]
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per test, with whether it `passed` and what was `measured`."""
         return make_data_frame(self.test_rows())
 

@@ -216,7 +216,7 @@ class Advice(NotebookDisplay):
         same_nodes = " on the same nodes" if self._is_billed_alike else ""
         return f"{format_number(after)} instead of {format_number(before)} {self.cost_unit}{same_nodes} ({change})"
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per simulated design, with the value of each variable, its `cost`, `excess` and `status`."""
         return make_data_frame(self.design_rows())
 

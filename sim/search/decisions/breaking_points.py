@@ -240,11 +240,11 @@ class BreakingPoints(NotebookDisplay):
         columns = ("runs", "violated_runs", "collapsed_runs", "recovery_s")
         return [{"fault": one.text} | {name: getattr(one, name) for name in columns} for one in self.findings]
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per finding, with the runs that it broke and the time to recover in seconds."""
         return make_data_frame(self.finding_rows())
 
-    def screening_frame(self) -> pd.DataFrame:
+    def screening_frame(self) -> "pd.DataFrame":
         """Return one row per screened disturbance, with its `outcome` and the share of the allowance that it used."""
         return make_data_frame([{"fault": f.text, "outcome": f.outcome, "excess": f.excess} for f in self.screened])
 

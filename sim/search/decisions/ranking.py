@@ -152,7 +152,7 @@ class Ranking(NotebookDisplay):
         )
         return [*rows, *({"key": key, "kind": "screened", "screening": screening[key]} for key in rest)]
 
-    def to_frame(self) -> pd.DataFrame:
+    def to_frame(self) -> "pd.DataFrame":
         """Return one row per number and unknown, with its `effect` and 95 % interval in the metric's unit.
 
         A number that was only screened has no `effect`; `screening` is the mean absolute change that it caused.

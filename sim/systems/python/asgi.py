@@ -65,7 +65,7 @@ class AsgiProcess(Process, Extension):
         application: Application = target() if _is_factory(target) else target
         return application
 
-    def request(self, method: str, url: str, **options: Any) -> Awaitable[httpx.Response]:
+    def request(self, method: str, url: str, **options: Any) -> "Awaitable[httpx.Response]":
         """Send a request to this instance's application. `options` are those of `httpx.Request`, such as `json`.
 
         Raises: CallError if the status is 500 or higher, or if the response breaks off.

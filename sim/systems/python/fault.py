@@ -33,10 +33,10 @@ class Fault(Simulated, Extension):
         self._targets = target if isinstance(target, str) else list(target)
 
     @abstractmethod
-    def start(self, cluster: Cluster) -> Callable[[], object] | None:
+    def start(self, cluster: "Cluster") -> Callable[[], object] | None:
         """Begin the fault. A returned function, such as that of `cluster.slow_instance`, is called at its end."""
 
-    def end(self, cluster: Cluster) -> None:
+    def end(self, cluster: "Cluster") -> None:
         """Called when the fault ends."""
 
     def _scenario_value(self) -> Any:

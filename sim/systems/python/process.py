@@ -36,7 +36,7 @@ class Process(Operations, Simulated, Extension):
     _taken, _required = PROCESSES, "on_start"
     _as_command = staticmethod(as_command)
 
-    def redis(self, store: str, *, decode_responses: bool = True) -> Redis:
+    def redis(self, store: str, *, decode_responses: bool = True) -> "Redis":
         """Return a client of a Redis store, with the commands of `redis.asyncio`. It returns strings, or else bytes."""
         from sim.systems.stores.redis.data.client import Redis  # redis-py takes long to import
 

@@ -49,7 +49,7 @@ class Scaler(HookPlugin):
         super().__init_subclass__(**kwargs)
         cls.parameters = {**cls.parameters, "per": cls.parameters.get("per", _PER)}
 
-    def __init__(self, cluster: Cluster, service: str, params: Mapping[str, Any]) -> None:
+    def __init__(self, cluster: "Cluster", service: str, params: Mapping[str, Any]) -> None:
         self.cluster, self.service = cluster, service
         vars(self).update(params)
         cluster.load(service)
@@ -102,7 +102,7 @@ class Scaler(HookPlugin):
         consumed = consumed_queues(cluster, self.service)
         return sum(self.messages_in(one) for one in consumed if one.broker in tables.broker_tables)
 
-    def messages_in(self, consumed: Consumption) -> int:
+    def messages_in(self, consumed: "Consumption") -> int:
         """Return the number of messages in one queue, as its broker counts them."""
         tables, name = self.cluster.env.tables, consumed.backlog(self.service)
         rules, own = tables.broker_rules_and_tables(consumed.broker)

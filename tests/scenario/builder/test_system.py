@@ -82,7 +82,7 @@ def test_a_new_key_needs_no_second_definition() -> None:
     schema = json.loads((builder.ROOT / "scenarios/schema.json").read_text("utf-8"))
     schema["$defs"]["ServiceForm"]["properties"]["colour"] = {"type": "string", "description": "its paint"}
     text = "".join(builder.modules(schema).values())
-    assert "colour: str | None = None" in text and "colour: its paint" in text
+    assert "colour: 'str | None' = None" in text and "colour: its paint" in text
 
 
 @pytest.mark.parametrize(

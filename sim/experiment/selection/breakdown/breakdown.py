@@ -112,7 +112,7 @@ class Breakdown(NotebookDisplay):
         self._subjects, self._cohort, self._period = subjects, cohort, period
         self.notes = tuple(dict.fromkeys([*notes, *self._notes_on_missing_values()]))
 
-    def table(self, by: Grouping = "row") -> pd.DataFrame:
+    def table(self, by: Grouping = "row") -> "pd.DataFrame":
         """Return one row per subject, variant, `place`, `activity` and `detail`, the largest difference first.
 
         `value` is in seconds per request or job, and `low` and `high` are its 95 % interval. `difference` is that from
@@ -124,7 +124,7 @@ class Breakdown(NotebookDisplay):
         """
         return _data_frame(((one.name, one.times(self._cohort, by)) for one in self._subjects), "activity", "calls")
 
-    def failures(self) -> pd.DataFrame:
+    def failures(self) -> "pd.DataFrame":
         """Return the failures by `place` and `reason`, in the form of `table`.
 
         `value` is the share of all requests or jobs, so a variant's rows add up to its `errors`. For a timeout, the
@@ -133,8 +133,8 @@ class Breakdown(NotebookDisplay):
         return _data_frame(((one.name, one.failures()) for one in self._subjects), "reason")
 
     def plot(
-        self, by: Grouping | None = None, *, ax: Axes | Sequence[Axes] | None = None
-    ) -> Figure | Axes | Sequence[Axes]:
+        self, by: Grouping | None = None, *, ax: "Axes | Sequence[Axes] | None" = None
+    ) -> "Figure | Axes | Sequence[Axes]":
         """Draw the largest rows as bars with their intervals, and return the new figure, or `ax` if it is given.
 
         Args:
