@@ -12,7 +12,7 @@ Differences from etcd:
 - Messages that etcd sends to one peer at the same time are combined into one.
 - A follower learns of a commit immediately only if a request waits there, and otherwise with the next entries or
   heartbeat.
-- The reply to a periodic heartbeat makes the leader resend only if the follower is overdue (`_heartbeats`).
+- The reply to a periodic heartbeat makes the leader resend only if the follower is overdue (`heartbeats`).
 - Entries are not split into messages of 1 MB, and a lagging member gets all entries, never a snapshot.
 - Only the heartbeats of reads and read index messages use CPU time; log entries do not.
 """

@@ -1,7 +1,7 @@
 """The page's controls (knobs): scenario keys that the user can change, each with a list of positions.
 
 They are offered in this order: those declared under `play:`, the load, the keys in which variants differ, those that
-`suggested_controls` picks, and those that a sensitivity probe found to matter.
+`suggested` picks, and those that a sensitivity probe found to matter.
 """
 
 import math
