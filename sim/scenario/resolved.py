@@ -69,7 +69,7 @@ def to_plain_data(value: Any) -> Any:
             links = [{"from": sender, "to": to, **_plain_link(link)} for (sender, to), link in value.links.items()]
             same_node, sites = to_plain_data(value.same_node), to_plain_data(value.sites)
             routing = {"routed": value.routed, "convergence_s": value.convergence_s}
-            places = {"sites": sites, "subnet": value.subnet, "_outside_site": value.outside_site}
+            places = {"sites": sites, "subnet": value.subnet, "outside_site": value.outside_site}
             return {"links": links, "same_node": same_node, **routing, **places}
     if not is_dataclass(value) or isinstance(value, type):
         assert value is None or isinstance(value, bool | int | float), f"no plain form of {type(value).__name__}"

@@ -171,7 +171,7 @@ def _is_effect_of(change: Event, reply: Event) -> bool:
     is_change = isinstance(change.content, DataUse) and change.content.role is Role.CHANGE
     if not (is_change and reply[:3] == (change.time_s, "message", change.place)):
         return False
-    return reply.content._request is not None and reply.content.arrived_s is None
+    return reply.content.request is not None and reply.content.arrived_s is None
 
 
 def _completed(event: Event, describe: Callable[[Any], str]) -> Event:

@@ -83,7 +83,7 @@ def outbox_rows(simulation: Simulation) -> Iterator[int]:
         for row in annex(simulation.tables.state)["effect_block"]["first"].tolist():
             waiting: list[int] = []
             while row:
-                entry = recorder._log[row]
+                entry = recorder.log[row]
                 if entry["ended"] == math.inf:
                     waiting.append(int(entry["position"]))
                 else:
