@@ -101,7 +101,8 @@ def _restore_registrations() -> Iterator[None]:
     PROJECT.folders = [str(path.parent) for path in loaded]
     for registry, before in known:
         if registry != before:
-            registry.clear()
+            for name in registry.keys() - before.keys():
+                del registry[name]
             registry.update(before)
 
 

@@ -11,7 +11,7 @@ from typing import Any
 
 MODEL_FIELDS: dict[type, Mapping[str, str]] = {}
 """The attribute of each stored name, by class of the model. `sim.scenario.description_names` adds most classes, and
-each store adds its own."""
+each store or fault adds its own."""
 MODEL_KINDS: dict[type, str] = {}
 """The classes of the model that are described as `{kind: {…}}`, because several kinds can appear in the same place."""
 

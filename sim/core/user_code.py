@@ -7,7 +7,7 @@ changes the systems that use it. Definitions that are meant to coexist, such as 
 import re
 import sys
 import warnings
-from collections.abc import Container
+from collections.abc import Container, Mapping
 from contextvars import ContextVar
 from itertools import count
 from types import CodeType, FunctionType
@@ -134,7 +134,7 @@ def _preferred_name(definition: Any) -> str:
 def _is_users(name: str, kind: type[Extension]) -> bool:
     """Return whether a taken name belongs to a user's definition, or to a built-in class that gives it up
     because programs may have used it before that class existed."""
-    taken = kind._taken.get(name) if isinstance(kind._taken, dict) else None
+    taken = kind._taken.get(name) if isinstance(kind._taken, Mapping) else None
     members = vars(getattr(taken, "definition", taken or object))
     return "_yields_name" in members or (name in definitions and "_builtin_name" not in members)
 

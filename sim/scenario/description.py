@@ -132,7 +132,8 @@ def _attributes(cls: type) -> dict[str, str]:
 
 @cache
 def _kind(cls: type) -> str:
-    """Return the stored kind of a class, or an empty string. A fault of a plugin is named by its author."""
+    """Return the stored kind of a class, or an empty string. That of a fault is its name in snake case; after
+    renaming a fault's class, keep its kind in `MODEL_KINDS`."""
     if issubclass(cls, Fault) and cls not in MODEL_KINDS:
         return kind_name(cls)
     return next((MODEL_KINDS[base] for base in cls.__mro__ if base in MODEL_KINDS), "")

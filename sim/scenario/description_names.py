@@ -2,7 +2,7 @@
 
 An object is described by the entries of its class and of its base classes. Whatever is not listed here is not stored,
 so most fields of the model can be added, renamed and deleted without a thought for saved results. To rename a listed
-field, see `sim.core.stored_names`. Each store lists its classes in its own folder.
+field, see `sim.core.stored_names`. Each store and each kind of fault lists its classes beside their definitions.
 """
 
 from sim.core.stored_names import MODEL_FIELDS, MODEL_KINDS, stored_names
@@ -47,34 +47,9 @@ from sim.model.steps.step import Step
 from sim.model.steps.transaction import Transaction, TransactionSession
 from sim.model.system import RUN_PLAN, Component, Directory, Model, RunPlan
 from sim.systems.base import System
-from sim.systems.failures.clock_drift import ClockDrift
-from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
-from sim.systems.failures.crash import Crash
-from sim.systems.failures.dns_outage import DnsOutage
-from sim.systems.failures.drain import Drain
-from sim.systems.failures.errors import Errors
-from sim.systems.failures.impairment import Impairment, RoleDirection, TrafficDirection
-from sim.systems.failures.intercept import Intercept
-from sim.systems.failures.latency import Latency
 from sim.systems.failures.leader import AtLeader
-from sim.systems.failures.link_down import LinkDown
-from sim.systems.failures.link_slow import LinkSlow
-from sim.systems.failures.links import LinkFault
-from sim.systems.failures.loss import Loss
-from sim.systems.failures.memory_pressure import MemoryPressure
-from sim.systems.failures.messages import Duplicate, Reorder
-from sim.systems.failures.outage import Outage
-from sim.systems.failures.partition import Partition
-from sim.systems.failures.pause import Pause
-from sim.systems.failures.replica_lag import ReplicaLag
-from sim.systems.failures.restart import Restart
 from sim.systems.failures.roles import NetworkRole
-from sim.systems.failures.rolling_restart import RollingRestart
-from sim.systems.failures.slow import Slow
-from sim.systems.failures.slow_disk import SlowDisk
-from sim.systems.failures.stress import Stress
-from sim.systems.python.fault import PythonFault
 from sim.systems.registries.health import HealthChecks
 from sim.systems.scaling.scaler import Autoscaling
 from sim.systems.sharding.maps import ShardMap
@@ -111,33 +86,6 @@ MODEL_KINDS |= {
     Recorded: "recorded",
     Recurring: "recurring",
     Renewal: "renewal",
-    # Faults
-    AtLeader: "at_leader",
-    ClockDrift: "clock_drift",
-    ClockJump: "clock_jump",
-    Crash: "crash",
-    DnsOutage: "dns_outage",
-    Drain: "drain",
-    Duplicate: "duplicate",
-    Errors: "errors",
-    Intercept: "intercept",
-    Latency: "latency",
-    LinkDown: "link_down",
-    LinkSlow: "link_slow",
-    Loss: "loss",
-    MemoryPressure: "memory_pressure",
-    Outage: "outage",
-    Partition: "partition",
-    Pause: "pause",
-    PythonFault: "python_fault",
-    Reorder: "reorder",
-    ReplicaLag: "replica_lag",
-    Restart: "restart",
-    RollingRestart: "rolling_restart",
-    Slow: "slow",
-    SlowDisk: "slow_disk",
-    Stress: "stress",
-    Together: "together",
 }
 
 MODEL_FIELDS |= {
@@ -217,16 +165,7 @@ MODEL_FIELDS |= {
     Recurring: stored_names("repeat_s"),
     Renewal: stored_names("mtbf"),
     AtLeader: stored_names("component part"),
-    Drain: stored_names("hosts"),
-    Errors: stored_names("hosts"),
-    Impairment: stored_names("ways"),
-    LinkFault: stored_names("pairs"),
-    LinkSlow: stored_names("bandwidth_factor"),
-    Loss: stored_names("probability"),
-    Outage: stored_names("hosts"),
     Together: stored_names("parts"),
-    TrafficDirection: stored_names("senders receivers"),
-    RoleDirection: stored_names("sender_roles receiver_roles are_apart"),
     NetworkRole: stored_names("label"),
     ChaosDraw: stored_names("seed entries"),
     # The control plane

@@ -5,6 +5,7 @@ from dataclasses import KW_ONLY, dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, Protocol
 
 from sim.core.errors import InputProblem
+from sim.core.kind_table import KindTable
 from sim.core.parameters import Parameters, Settings, parameters_of, setting
 from sim.core.timer_names import ProductConstant
 from sim.core.units import format_duration
@@ -18,9 +19,9 @@ from sim.systems.roles import ROLE_FLAGS
 if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
 
-REGISTRIES: dict[str, type[System]] = {}
+REGISTRIES: KindTable[type[System]] = KindTable()
 """Kinds allowed under the scenario key `registry`, by name."""
-STORES: dict[str, type[System]] = {}
+STORES: KindTable[type[System]] = KindTable()
 """Kinds allowed under the scenario key `stores`: those of `sim.systems.stores`, and registries with locks."""
 
 

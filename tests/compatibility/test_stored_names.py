@@ -22,7 +22,9 @@ from sim.engine.observed.run import Gauge, Run
 from sim.experiment.storage.migrations import upgrade_manifest
 from sim.experiment.store import FORMAT
 from sim.model import Fault
-from sim.scenario.description import first_difference
+from sim.scenario.description import _kind, first_difference
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.stores import STORES
 
 HERE = Path(__file__).parent
 PACKAGE = Path(sim.__file__).parent
@@ -35,8 +37,25 @@ def stored_records() -> list[StoredRecord[Any]]:
     return list({id(value): value for value in values if isinstance(value, StoredRecord)}.values())
 
 
+def subclasses(cls: type) -> Iterator[type]:
+    for subclass in cls.__subclasses__():
+        yield subclass
+        yield from subclasses(subclass)
+
+
+def built_in_faults() -> list[type]:
+    """Return the concrete classes of faults, except those of excerpts, which are never stored."""
+    import_module("sim.systems.python.fault")
+    faults = (cls for cls in subclasses(Fault) if not isabstract(cls))
+    own = (cls for cls in faults if cls.__module__.startswith("sim.") and ".experiment." not in cls.__module__)
+    # A dataclass with slots replaces the class that it decorates, which may not have been collected yet.
+    return list({getattr(import_module(cls.__module__), cls.__name__) for cls in own})
+
+
 def stored_name_lines() -> list[str]:
-    lines = [f"kind: {kind}" for kind in MODEL_KINDS.values()]
+    _ = [*STORES.values(), *FAULT_FORMS.values()]  # imports the modules, which add their names
+    kinds = MODEL_KINDS | {fault: _kind(fault) for fault in built_in_faults()}
+    lines = [f"kind: {kind}" for kind in kinds.values()]
     lines += [f"model: {' '.join(sorted(names))}" for names in MODEL_FIELDS.values()]
     lines += [f"record: {' '.join(sorted(record.attributes))}" for record in stored_records()]
     return sorted(lines)
@@ -90,20 +109,6 @@ def test_each_field_of_a_record_is_stored() -> None:
         assert stored <= declared, record.cls
         if record.cls not in (Run, Gauge, PathTotals):
             assert declared - stored == others.get(record.cls.__name__, set()), record.cls
-
-
-def test_each_fault_of_dsim_has_a_stored_kind() -> None:
-    def subclasses(cls: type) -> Iterator[type]:
-        for subclass in cls.__subclasses__():
-            yield subclass
-            yield from subclasses(subclass)
-
-    def name_of(cls: type) -> str:
-        return f"{cls.__module__}.{cls.__name__}"
-
-    concrete = {name_of(cls) for cls in subclasses(Fault) if not isabstract(cls) and not cls.__subclasses__()}
-    of_scenarios = (name for name in concrete if not name.startswith("sim.experiment."))  # excerpts are never stored
-    assert {name for name in of_scenarios if name.startswith("sim.")} <= set(map(name_of, MODEL_KINDS))
 
 
 def test_a_record_keeps_its_name_for_a_renamed_field_and_ignores_a_deleted_one() -> None:

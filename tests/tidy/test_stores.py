@@ -18,6 +18,8 @@ MAY_NAME = {"sim.systems.registries", "sim.systems.registries.redis"}
 CLIENTS = "sim.data.", "sim.systems.python.process."
 MAELSTROM = "sim.systems.maelstrom.", "sim.ui.cli.maelstrom."
 """Maelstrom has a workload named kafka, which does not use the store."""
+EXAMPLE_IN_A_FORM = "sim.scenario.sections.profiles", "redis"
+"""The example of `client_of`. Asking the stores for it would import all of them with every scenario."""
 OWN_FOLDERS = tuple(f"sim.systems.{package}.{kind}." for package in ("stores", "registries") for kind in STORES)
 MAY_DECIDE = *OWN_FOLDERS, "sim.importers.", "sim.scenario.builder.types.", *MAELSTROM
 """Besides the stores: what translates real products into scenario keys, and what is generated from the stores."""
@@ -51,6 +53,7 @@ def test_no_code_outside_its_folder_names_a_store() -> None:
         if re.search("|".join(owners), path.read_text("utf-8").lower())  # much faster than parsing every file
         for word in sorted(set(words_in(tree_of(path))) & owners.keys())
         if not (word == "kafka" and f"{module}.".startswith(MAELSTROM))
+        if (module, word) != EXAMPLE_IN_A_FORM
         if not f"{module}.".startswith(f"sim.systems.stores.{owners[word]}.")
     ]
     assert not hits, "\n".join(hits)
@@ -87,6 +90,7 @@ def test_no_shared_code_decides_by_the_kind_or_the_name_of_a_store() -> None:
     hits = [
         f"{module} decides by {word!r}; let the store declare that fact"
         for module, path in modules().items()
+        if module != "sim.systems.registries"  # it lists its own folders
         if not f"{module}.".startswith(MAY_DECIDE) and mention.search(path.read_text("utf-8"))
         for word in sorted(set(decisions_in(tree_of(path))))
     ]

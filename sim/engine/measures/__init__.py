@@ -1,4 +1,4 @@
-"""The measures by which runs are judged, one measure or family per file. A store's folder may add more."""
+"""The measures by which runs are judged, one measure or family per file."""
 
 from sim.core.plugins import import_all_modules
 from sim.engine.measures.measure import CLAIMED, MEASURES, Measure, MeasureInput, measures_of, register

@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from sim.core.kind_table import imported_kinds
 from sim.core.plugins import loaded_plugins
 from sim.experiment.running.origin import software_versions
 from sim.model import Model
@@ -63,7 +64,7 @@ def code_digest() -> str | None:
 
     A user's Python may read modules, files and variables that change unnoticed, so its results are never reused.
     """
-    packages = {kind.__module__.partition(".")[0] for registry in REGISTERED for kind in registry.values()}
+    packages = {kind.__module__.partition(".")[0] for table in REGISTERED for kind in imported_kinds(table).values()}
     return engine_digest() if packages == {"sim"} and not loaded_plugins() else None
 
 

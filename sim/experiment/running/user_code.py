@@ -11,6 +11,7 @@ from uuid import uuid4
 
 from sim.core import user_code
 from sim.core.errors import DsimError
+from sim.core.kind_table import imported_kinds
 from sim.core.plugins import Plugin, _imports, loaded_plugins, plugin_inputs, reload_changed_plugins
 from sim.core.project.libraries import with_requirements
 from sim.core.project.modules import Imports
@@ -44,7 +45,7 @@ def code_used_by(models: Iterable[Model]) -> UserCode:
     found |= {
         (number, name): kind
         for number, table in enumerate(REGISTERED)
-        for name, kind in table.items()
+        for name, kind in imported_kinds(table).items()
         if not kind.__module__.startswith("sim.") and package_of(kind.__module__) not in plugins
     }
     text = json.dumps([model_to_plain_data(model) for model in models]) if found else ""
@@ -54,7 +55,7 @@ def code_used_by(models: Iterable[Model]) -> UserCode:
 def plugins_used_by(scenario: Scenario) -> list[Plugin]:
     """Return the loaded plugins that define a name in a scenario, and the plugins that those import."""
     text = re.sub(r"(?m)^\s*#.*", "", "\n".join([*scenario.files.values(), *scenario.overrides]))
-    defined = [item for table in (user_code.definitions, *REGISTERED) for item in table.items()]
+    defined = [item for table in (user_code.definitions, *REGISTERED) for item in imported_kinds(table).items()]
     modules = (code.__module__ for name, code in defined if re.search(rf"\b{re.escape(name)}\b", text))
     needed = {package_of(module) for module in modules if module}  # a function from `exec` may have no module
     needed.update(re.findall(r"(\w+):\w", text))  # a handler is written as module:function

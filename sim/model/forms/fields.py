@@ -60,12 +60,23 @@ class _FieldParser(PlainValidator):
         return super().__get_pydantic_core_schema__(Any, handler)
 
 
-def custom_parser_metadata(read: Callable[..., Any], schema: Schema) -> Any:
+class _DeferredSchema(WithJsonSchema):
+    """A field's JSON schema that is made when it is read."""
+
+    def __init__(self, make: Callable[[], Schema]) -> None:
+        self._make, self.mode = make, None
+
+    @property
+    def json_schema(self) -> Schema:  # type: ignore[override]
+        return self._make()
+
+
+def custom_parser_metadata(read: Callable[..., Any], schema: Schema | Callable[[], Schema]) -> Any:
     """Return the `Annotated` metadata for a field with a custom parser and schema.
 
-    `read` takes the value, and optionally pydantic's `info`.
+    `read` takes the value, and optionally pydantic's `info`. Give `schema` as a function if making it imports stores.
     """
-    return (_FieldParser(read), WithJsonSchema(schema))
+    return (_FieldParser(read), _DeferredSchema(schema) if callable(schema) else WithJsonSchema(schema))
 
 
 def scenario_folder(info: ValidationInfo) -> Path | None:

@@ -19,16 +19,17 @@ from sim.scenario.resolution.registries import RegistryAdditions
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.sections.topologies import VertexLocation
 from sim.scenario.variants.shards import group_of
-from sim.systems.failures import FaultForm, Together
+from sim.systems.failures import FaultForm
 from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
 from sim.systems.failures.clock_jump import ClockJump
+from sim.systems.failures.common_cause import Together
 from sim.systems.failures.form import RandomFaultForm, ResolvedFault, TargetsForm
 from sim.systems.failures.impairment import Impairment
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.links import LinkFault
 from sim.systems.failures.overlaps import DowntimeSchedule, faults_hidden_by_overlap
 from sim.systems.failures.system import FaultTargetIndex
-from sim.systems.registries import REGISTRIES, STORES
+from sim.systems.registries import REGISTRIES
 
 MAX_EPISODES = 100_000
 """Maximum number of times that one random fault may occur in a run."""
@@ -62,7 +63,6 @@ def fault_targets(
         registry_kinds=frozenset(REGISTRIES),
         group_of={service.name: group_of(form.given, service.name) for service in services},
         wall_clocks=added.wall_clocks,
-        clock_readers=[kind.kind for kind in (*REGISTRIES.values(), *STORES.values()) if kind.reads_wall_clocks],
     )
 
 

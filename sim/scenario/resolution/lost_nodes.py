@@ -12,7 +12,7 @@ from sim.scenario.infrastructure.start_slots import NodeRisks
 from sim.scenario.resolution.custom_code import code_controls_cluster
 from sim.scenario.resolution.discovery import declared_registries
 from sim.scenario.sections.document import ScenarioForm
-from sim.systems.failures import Together
+from sim.systems.failures.common_cause import Together
 from sim.systems.failures.impairment import Impairment
 from sim.systems.failures.leader import AtLeader
 from sim.systems.failures.links import LinkFault

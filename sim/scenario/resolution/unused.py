@@ -29,8 +29,8 @@ from sim.scenario.resolution.plan import counts_later_work
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.sections.services import CONNECTION_KEYS, EVERY_CALLEE
 from sim.scenario.variants.shards import group_of
-from sim.systems.failures import Restart
 from sim.systems.failures.leader import AtLeader
+from sim.systems.failures.restart import Restart
 from sim.systems.failures.system import FaultTargetIndex
 from sim.systems.registries import Registry
 

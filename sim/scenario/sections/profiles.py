@@ -20,7 +20,6 @@ from sim.model.forms.parameters import IDENTIFIER_SCHEMA, read_value, value_sche
 from sim.model.forms.schemas import any_of
 from sim.scenario.sections.services import ServiceForm
 from sim.systems.base import STORES
-from sim.systems.stores import CacheStore, usual
 
 _COUNT = Parameter("number", at_least=0.0)
 
@@ -84,7 +83,7 @@ class ProfileForm(Form):
         "the default call policy of a service, a traffic class or a call with this profile", "{timeout: 1s}"
     )
     client_of: Annotated[str | None, *custom_parser_metadata(_read_store_kind, IDENTIFIER_SCHEMA)] = declare_optional(
-        "the kind of store to whose calls `client` applies", usual(CacheStore).kind, left_out="calls to services"
+        "the kind of store to whose calls `client` applies", "redis", left_out="calls to services"
     )
     accepts: dict[str, AcceptedForm] = declare_optional(
         "the product's limits, by the end of a dotted key; a value outside them gets a note",

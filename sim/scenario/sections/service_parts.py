@@ -99,7 +99,7 @@ def _consume_schema() -> dict[str, Any]:
     return schema
 
 
-ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, _consume_schema())]
+ConsumeField = Annotated[dict[str, Any], *custom_parser_metadata(_read_consume, _consume_schema)]
 
 
 class EndpointForm(Form):

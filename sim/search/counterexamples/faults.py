@@ -8,10 +8,15 @@ from sim.core.distributions import Constant
 from sim.core.words import listed
 from sim.engine.processes.interception import Envelope
 from sim.model import Fault, Once
-from sim.systems.failures import ClockJump, Crash, Latency, Loss, Partition, Pause
 from sim.systems.failures.clock_drift import ClockDrift
+from sim.systems.failures.clock_jump import ClockJump
+from sim.systems.failures.crash import Crash
 from sim.systems.failures.impairment import TrafficDirection
 from sim.systems.failures.intercept import Intercept
+from sim.systems.failures.latency import Latency
+from sim.systems.failures.loss import Loss
+from sim.systems.failures.partition import Partition
+from sim.systems.failures.pause import Pause
 
 _UNSCHEDULED = Once(0.0, None)
 _FATES = {"hold": "is held for {}", "drop": "is lost", "repeat": "arrives again after {}"}

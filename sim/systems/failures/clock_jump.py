@@ -15,6 +15,7 @@ from sim.core.words import listed
 from sim.model import Fault, Undo
 from sim.model.steps.behaviour import Behaviour
 from sim.model.steps.step import walk_steps
+from sim.systems.base import REGISTRIES, STORES
 from sim.systems.failures.form import fault
 from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSource
 from sim.systems.failures.system import FaultTargetIndex
@@ -58,7 +59,8 @@ class ClockJump(Fault):
     def idle(self, system: FaultTargetIndex) -> str:
         if _reads_wall_clock(self.target, system):
             return ""
-        readers = f"behaviours and servers of {listed(system.clock_readers)}"
+        kinds = {kind.kind for kind in (*REGISTRIES.values(), *STORES.values()) if kind.reads_wall_clocks}
+        readers = f"behaviours and servers of {listed(sorted(kinds))}"
         return f"nothing on {self.target} reads a wall clock, as {readers} do; name another node, or remove the fault"
 
 

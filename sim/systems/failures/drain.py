@@ -9,6 +9,7 @@ from collections import deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, ClassVar
 
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.words import listed
 from sim.engine.observed.journal import (
     BLOCKED,
@@ -201,3 +202,6 @@ def _nodes_by_service(system: FaultTargetIndex) -> dict[str, list[Node]]:
         if service.standby is not None:
             found[service.name] = [system.nodes[instance.node] for instance in service.instances]
     return found
+
+
+MODEL_FIELDS[Drain] = stored_names("hosts")

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Annotated, Any
 
 from sim.core.errors import InputProblem
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.units import plain_number
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import inside
@@ -90,3 +91,6 @@ class ErrorsForm(MachinesOrServicesForm):
         if names and all((broker := system.services[name].broker) and broker.has_library for name in names):
             return f"the protocol of {fault.target} has no such errors; to disturb it, write crash, pause or partition"
         return ""
+
+
+MODEL_FIELDS[Errors] = stored_names("hosts")

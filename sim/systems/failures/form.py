@@ -13,6 +13,7 @@ from typing import Annotated, Any, ClassVar, NamedTuple
 from pydantic import ValidationInfo
 
 from sim.core.errors import InputProblem, Location
+from sim.core.kind_table import KindTable
 from sim.core.parameters import parameters_of
 from sim.core.words import listed
 from sim.model import Fault, Once, Renewal, When
@@ -37,7 +38,7 @@ from sim.systems.failures.random_draws import CandidateTargets, ChaosRandomSourc
 from sim.systems.failures.roles import missing_role_reason
 from sim.systems.failures.system import FaultTargetIndex, LeaderName
 
-FAULT_FORMS: dict[str, type[FaultForm]] = {}
+FAULT_FORMS: KindTable[type[FaultForm]] = KindTable()
 """The pydantic class that parses each kind of fault, by the scenario key that names the kind."""
 ON_THE_NETWORK = (("nodes",), ("services",), ("traffic",), ("network",))
 """Scenario sections that must be readable before the targets of a network fault can be validated."""

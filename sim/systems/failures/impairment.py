@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from sim.core.errors import InputProblem, Location
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.words import listed
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import MistakeError, inside
@@ -241,3 +242,8 @@ class ImpairmentForm(RandomFaultForm):
     def made(
         self, target_kind: TargetKind, target: str, system: FaultTargetIndex, cause: str, **more: Any
     ) -> Impairment: ...
+
+
+MODEL_FIELDS[Impairment] = stored_names("ways")
+MODEL_FIELDS[TrafficDirection] = stored_names("senders receivers")
+MODEL_FIELDS[RoleDirection] = stored_names("sender_roles receiver_roles are_apart")

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.core.parameters import setting
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.words import listed
 from sim.model import Link
 from sim.model.forms.base import validate_form
@@ -64,3 +65,6 @@ class LinkSlow(LinkFault):
 def _has_delay(link: Link) -> bool:
     """Return whether the link has latency or jitter; `latency_factor` scales both."""
     return link.latency.mean() > 0.0 or (link.jitter is not None and link.jitter.mean() > 0.0)
+
+
+MODEL_FIELDS[LinkSlow] = stored_names("bandwidth_factor")

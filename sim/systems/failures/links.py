@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from itertools import product
 from typing import Annotated, Any, ClassVar
 
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.words import listed
 from sim.engine.tables.network import LinkChange
 from sim.model import Fault, TargetKind, Undo, clients_site
@@ -136,3 +137,6 @@ class LinksForm(TargetsForm):
     def made(
         self, target_kind: TargetKind, target: str, system: FaultTargetIndex, cause: str, **more: Any
     ) -> LinkFault: ...
+
+
+MODEL_FIELDS[LinkFault] = stored_names("pairs")

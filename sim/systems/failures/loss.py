@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.core.parameters import required_setting
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.core.units import format_share
 from sim.systems.failures.form import fault
 from sim.systems.failures.impairment import Impairment, ImpairmentForm
@@ -39,3 +40,6 @@ class Loss(Impairment):
         groups = places.apart(dice)
         share = {"loss": f"{dice.between(1, 30):.0f}%"}
         return share if groups is None or dice.number() < 1 / 3 else {**share, "between": groups}
+
+
+MODEL_FIELDS[Loss] = stored_names("probability")

@@ -8,6 +8,7 @@ crashes; at the end all are back. Clients located there keep sending.
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from sim.core.stored_names import MODEL_FIELDS, stored_names
 from sim.model import Fault, TargetKind, Undo, all_of
 from sim.model.forms import inside
 from sim.model.forms.fields import require
@@ -56,3 +57,6 @@ class OutageForm(TargetsForm):
         with inside(kind):
             hosts = system.nodes_in(kind, target.name)
         return Outage(cause, cause, kind, target.name, self.when, hosts)
+
+
+MODEL_FIELDS[Outage] = stored_names("hosts")

@@ -79,7 +79,6 @@ class FaultTargetIndex:
         clusters: Mapping[str, tuple[str, ...]] | None = None,
         registry_kinds: Iterable[str] = (),
         wall_clocks: Iterable[str] = (),
-        clock_readers: Iterable[str] = (),
         group_of: Mapping[str, str] | None = None,
     ) -> None:
         """Index the system.
@@ -87,8 +86,8 @@ class FaultTargetIndex:
         `calls` are (caller, callee) pairs of services. `clients_in` gives the zone, rack, region and vertex of each
         placed client group. `dialled` are the services that are called over tcp or looked up in DNS. `clusters` gives
         the members that can lead each registry or store, the registry first. `registry_kinds` are all known kinds of
-        registries. `wall_clocks` are the registry services that read a wall clock, and `clock_readers` all kinds whose
-        servers do. `group_of` gives the service or store of each shard.
+        registries. `wall_clocks` are the registry services that read a wall clock. `group_of` gives the service or
+        store of each shard.
         """
         self._group_of = dict(group_of or {})
         self.nodes, self.pools, self.instances = nodes, pools, instances
@@ -98,7 +97,7 @@ class FaultTargetIndex:
         self.dialled = frozenset(dialled)
         self.clusters = dict(clusters or {})
         self._registry_kinds = frozenset(registry_kinds)
-        self.wall_clocks, self.clock_readers = frozenset(wall_clocks), sorted(set(clock_readers))
+        self.wall_clocks = frozenset(wall_clocks)
         self._clients_in = dict(clients_in or {})
         self._names: dict[TargetKind, set[str]] = {
             "node": set(nodes),

@@ -1,4 +1,4 @@
-"""Registries, for service discovery. To add one, write one file or folder and add it to the first import here.
+"""Registries, for service discovery. To add one, write one file or folder of its name, and list it here.
 
 - Keys: each registry declares its settings, `sim/systems/registries/form.py` reads them, and
   `sim/scenario/resolution/discovery.py` decides which registry lists a service.
@@ -9,7 +9,10 @@
 
 from sim.core.parameters import setting
 from sim.systems.base import REGISTRIES, STORES, RegistryScope
-from sim.systems.registries import consul, dns, etcd, eureka, go_micro, kubernetes, redis, static  # noqa: F401
 from sim.systems.registries.form import Registry, RegistryField, StoreField
+
+_KINDS = "consul", "dns", "etcd", "eureka", "go_micro", "kubernetes", "redis", "static"
+REGISTRIES.declare({kind: f"{__name__}.{kind}" for kind in _KINDS})
+STORES.declare({kind: f"{__name__}.{kind}" for kind in ("consul", "etcd")})
 
 __all__ = ["REGISTRIES", "STORES", "Registry", "RegistryField", "RegistryScope", "StoreField", "setting"]

@@ -160,7 +160,6 @@ def _step_entries() -> Iterator[CatalogEntry]:
 
 def _fault_entries() -> Iterator[CatalogEntry]:
     import sim.systems.failures as failures
-    import sim.systems.stores  # noqa: F401 — some may have faults of their own
 
     return (_form_entry(kind, form, form.example) for kind, form in failures.FAULT_FORMS.items())
 

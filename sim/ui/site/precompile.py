@@ -9,6 +9,7 @@ from importlib.util import MAGIC_NUMBER
 from pathlib import Path
 from zipfile import ZipFile
 
+from sim.scenario import schema
 from sim.ui.page.editing.link import LinkContent
 from sim.ui.site.worker import first_replies
 
@@ -25,6 +26,7 @@ failures: {crash: {at: 5s, crash: api-1, for: 2s}}
 async def precompile(standard_library: str) -> None:
     """Leave bytecode beside the packages' sources, and write a copy of the standard library's archive with bytecode."""
     await first_replies(LinkContent("example.yaml", SCENARIO, ()))
+    schema()  # imports every store, registry and fault, which other scenarios need
     archive = next(path for path in sys.path if path.endswith(".zip"))
     imported = {getattr(module, "__file__", None) for module in list(sys.modules.values())}
     with ZipFile(archive) as sources, ZipFile(Path(standard_library), "w") as compiled:

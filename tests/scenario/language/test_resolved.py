@@ -20,7 +20,9 @@ from sim.scenario import load, load_text
 from sim.scenario.gallery import gallery_scenarios
 from sim.scenario.resolved import model_to_plain_data, model_to_yaml
 from sim.systems import failures
-from sim.systems.failures import FAULT_FORMS, ClockJump, Together
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.failures.clock_jump import ClockJump
+from sim.systems.failures.common_cause import Together
 from tests.scenario.files.texts import VALID, data_of, texts
 
 

@@ -7,7 +7,8 @@ import pytest
 from sim.core.distributions import Constant
 from sim.engine.tables.network import LinkChange
 from sim.model import Once
-from sim.systems.failures import FAULT_FORMS, ClockJump
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.failures.clock_jump import ClockJump
 from tests.systems.failures.recorder import Recorder, acts_of, model_with
 
 pytestmark = pytest.mark.quick

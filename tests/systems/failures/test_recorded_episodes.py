@@ -17,7 +17,7 @@ from sim.model import Fault, Recorded, Renewal
 from sim.scenario.analysis.words import describe_schedule
 from sim.scenario.diagnostics import scenario_notes
 from sim.scenario.resolved import model_to_plain_data
-from sim.systems.failures import Crash
+from sim.systems.failures.crash import Crash
 from sim.ui.report.terminal.faults import _never_occurred_sentences
 from tests.systems.failures.outage_files import DAY_S, HOUR_S, SCENARIO, WEEK_S, faults_of, load, schedules_of
 

@@ -11,8 +11,9 @@ from sim.engine import Simulation
 from sim.engine.observed.traces import Tracing
 from sim.model import Fault, Model, Once
 from sim.scenario import load_text
-from sim.systems.failures import Partition, Pause
 from sim.systems.failures.chaos import random_fault_kinds
+from sim.systems.failures.partition import Partition
+from sim.systems.failures.pause import Pause
 from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 TRANSPORTS = ("ideal", "udp", "tcp", "{tcp: {max_connections: 4}}")

@@ -12,11 +12,11 @@ from sim.answer.findings.remarks import remarks_on
 from sim.core.errors import ScenarioErrors
 from sim.engine import Simulation
 from sim.engine.cluster import Cluster
+from sim.engine.measures.store_errors import COORDINATED
 from sim.engine.observed.run import Run
 from sim.systems.stores.cassandra import Cassandra
 from sim.systems.stores.cassandra.compiled import tables
 from sim.systems.stores.cassandra.consistency import required_responses
-from sim.systems.stores.cassandra.failures import COORDINATED
 from tests.systems.stores.test_stale_reads import assert_share, counts_of
 
 WRITE_THEN_READ = "services: {api: {steps: [{call: db.write}, {call: db.read}]}}"

@@ -11,7 +11,6 @@ import pytest
 import sim
 import sim.systems.stores
 from sim.answer.findings.queues import QueueSummary
-from sim.core.plugins import import_all_modules
 from sim.engine.measures import MEASURES
 from sim.scenario import load_text
 from sim.systems import roles
@@ -106,7 +105,7 @@ def pile(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     (tmp_path / "pile").mkdir()
     (tmp_path / "pile" / "__init__.py").write_text(PILE)
     monkeypatch.setattr(sim.systems.stores, "__path__", [*sim.systems.stores.__path__, str(tmp_path)])
-    import_all_modules("sim.systems.stores")
+    sim.systems.stores.__loader__.exec_module(sim.systems.stores)  # finds the new folder
     yield
     del (
         sim.systems.stores.STORES["pile"],
@@ -141,7 +140,7 @@ def test_stores_and_registries_share_only_their_base() -> None:
 @pytest.mark.parametrize("role", roles.ROLE_FLAGS)
 def test_each_built_in_system_provides_the_members_of_its_roles(role: type) -> None:
     members = [name for name in (*vars(role), *get_annotations(role, format=Format.STRING)) if not name.startswith("_")]
-    kinds = [kind for kind in (REGISTRIES | STORES).values() if kind.__module__.startswith("sim.")]
+    kinds = [kind for kind in {**REGISTRIES, **STORES}.values() if kind.__module__.startswith("sim.")]
     with_role = [kind for kind in kinds if kind.has_role(role)]
     assert members and with_role
     assert [(kind.kind, name) for kind in with_role for name in members if not hasattr(kind, name)] == []

@@ -14,7 +14,7 @@ import pytest
 from sim.engine import Simulation
 from sim.model import Once
 from sim.scenario import load
-from sim.systems.failures import Crash
+from sim.systems.failures.crash import Crash
 from sim.systems.registries.etcd.server import LeaseKeepAlive, WatchEvents
 from sim.systems.registries.etcd.state import Lessor
 

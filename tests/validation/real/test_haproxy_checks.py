@@ -19,7 +19,8 @@ import pytest
 from sim.engine import Run, simulate
 from sim.model import Fault, Model, Once
 from sim.scenario import load
-from sim.systems.failures import Crash, Pause
+from sim.systems.failures.crash import Crash
+from sim.systems.failures.pause import Pause
 from sim.systems.registries import health, health_watch, probing
 
 FILE = Path(__file__).parent / "haproxy-checks.yaml"

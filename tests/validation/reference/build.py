@@ -31,7 +31,9 @@ from sim.model.steps.call import Call
 from sim.model.steps.cpu import Cpu
 from sim.model.steps.fail import Fail
 from sim.model.steps.io import Io
-from sim.systems.failures import Crash, Pause, Slow
+from sim.systems.failures.crash import Crash
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.slow import Slow
 
 FAIL = Fail(1.0)
 

@@ -48,7 +48,9 @@ from sim.model.steps.fail import Fail
 from sim.model.steps.io import Io
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.repeat import Repeat
-from sim.systems.failures import Crash, Pause, Slow
+from sim.systems.failures.crash import Crash
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.slow import Slow
 from tests.validation.reference.workload import expected_tasks
 
 Steps = tuple[Any, ...]

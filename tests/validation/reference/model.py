@@ -16,7 +16,9 @@ from sim.core.traffic import Closed, Trace
 from sim.model import Concurrency, Endpoint, EventLoop, Fault, Model, Source, Threads
 from sim.model import Instance as InstanceModel
 from sim.model import Node as NodeModel
-from sim.systems.failures import Crash, Pause, Slow
+from sim.systems.failures.crash import Crash
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.slow import Slow
 from tests.validation.reference.accounts import Arrivals, Report, Row
 from tests.validation.reference.calls import Attempt, Call, Client
 from tests.validation.reference.clock import CONTROL, Clock, Fiber

@@ -8,7 +8,7 @@ import pandas as pd
 from sim.engine import Simulation
 from sim.engine.lifecycle.episodes import fault_episodes
 from sim.kernel.state.codes import KILLED, NONE, OK, OUTCOMES, REPLYING, RESET, SILENT
-from sim.systems.failures import Crash
+from sim.systems.failures.crash import Crash
 from tests.validation.swarm.snapshot import Snapshot
 
 Act = Callable[[str], None]

@@ -9,21 +9,19 @@ from sim.core.distributions import Constant, Distribution, Exponential, Uniform
 from sim.model import CallPolicy, Disk, Fault, Ideal, Link, Model, Network, Node, Once, Tcp, Transport, Udp
 from sim.model.steps.call import Call
 from sim.model.steps.disk import DiskOperation
-from sim.systems.failures import (
-    Crash,
-    Latency,
-    LinkDown,
-    LinkSlow,
-    Loss,
-    Outage,
-    Partition,
-    Pause,
-    Restart,
-    Slow,
-    SlowDisk,
-    Stress,
-)
+from sim.systems.failures.crash import Crash
 from sim.systems.failures.impairment import TrafficDirection
+from sim.systems.failures.latency import Latency
+from sim.systems.failures.link_down import LinkDown
+from sim.systems.failures.link_slow import LinkSlow
+from sim.systems.failures.loss import Loss
+from sim.systems.failures.outage import Outage
+from sim.systems.failures.partition import Partition
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.restart import Restart
+from sim.systems.failures.slow import Slow
+from sim.systems.failures.slow_disk import SlowDisk
+from sim.systems.failures.stress import Stress
 
 FAR_S = 60.0
 """Faults of the network last no longer, so that at rest there is none."""

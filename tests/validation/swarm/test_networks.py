@@ -11,8 +11,14 @@ import pytest
 
 from sim.core.distributions import Constant
 from sim.model import Ideal, Once, Tcp, Transport, Udp
-from sim.systems.failures import Crash, Latency, LinkDown, Loss, Partition, Pause, Restart
+from sim.systems.failures.crash import Crash
 from sim.systems.failures.impairment import TrafficDirection
+from sim.systems.failures.latency import Latency
+from sim.systems.failures.link_down import LinkDown
+from sim.systems.failures.loss import Loss
+from sim.systems.failures.partition import Partition
+from sim.systems.failures.pause import Pause
+from sim.systems.failures.restart import Restart
 from tests.marks import slow_except
 from tests.validation.swarm import swarm
 from tests.validation.swarm.bits import bits

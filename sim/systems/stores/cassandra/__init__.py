@@ -31,7 +31,6 @@ from sim.systems.base import RegistryScope
 from sim.systems.data.value_store import ValueEndpoints, ValueStore
 from sim.systems.registries.form import MAX_SERVERS
 from sim.systems.roles import PartitionedOperation, PartitionLayout
-from sim.systems.stores.cassandra import failures  # noqa: F401 (registers its measure)
 from sim.systems.stores.cassandra.consistency import LEVELS, Level, required_responses
 from sim.systems.stores.cassandra.keyspace import partition_of
 from sim.systems.stores.cassandra.steps import OPERATIONS, Coordinate, Respond

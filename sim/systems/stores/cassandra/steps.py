@@ -4,12 +4,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from sim.core.stored_names import MODEL_FIELDS, stored_names
+from sim.engine.measures.store_errors import REASONS
 from sim.model.reasons import Reason, Reasons
 from sim.model.reporting import waits
 from sim.model.steps import hooked, replicate
 from sim.model.steps.program import KINDS, StepProgramBuilder
 from sim.model.steps.step import DemandCollector, LatencyModel, Step
-from sim.systems.stores.cassandra.failures import REASONS
 
 OPERATIONS = ("read", "write")
 

@@ -14,6 +14,7 @@ from sim.engine.cluster import Cluster
 from sim.engine.control import control_messages
 from sim.engine.daemons import MESSAGE_BYTES, Daemon
 from sim.engine.kernel_loop import loop
+from sim.engine.measures.store_errors import COORDINATED, OK, REASONS, THROTTLED, TIMEOUT, UNAVAILABLE
 from sim.engine.recording.stale_reads import StaleReadLog
 from sim.engine.tables.devices import check_table_capacity
 from sim.kernel.state.codes import IN_PROCESS, NONE
@@ -21,7 +22,6 @@ from sim.systems.stores.cassandra.compiled import entry, tables
 from sim.systems.stores.cassandra.compiled.hints import BATCH
 from sim.systems.stores.cassandra.compiled.inspection import StoreInspector
 from sim.systems.stores.cassandra.consistency import is_local, required_responses
-from sim.systems.stores.cassandra.failures import COORDINATED, OK, REASONS, THROTTLED, TIMEOUT, UNAVAILABLE
 from sim.systems.stores.cassandra.keyspace import Location
 from sim.systems.stores.cassandra.liveness import COORDINATOR, FailureDetector, start_drivers
 
