@@ -16,7 +16,7 @@ from sim.engine.control.failure_notes import FailureNotes
 from sim.engine.control.groups import ReplicationGroups
 from sim.engine.control.hosts import HostTable
 from sim.engine.control.monitor import InstanceLoad, LoadMonitor
-from sim.engine.control.quiescence import FastForwardTracker
+from sim.engine.control.quiescence import FastForwardTracker, view_topic
 from sim.engine.control.regions import in_nearest_region, regional_views
 from sim.engine.control.topology_hints import TopologyHints
 from sim.engine.control.views import ClientViews, service_of_view
@@ -214,6 +214,8 @@ class Cluster(FaultInjector):
         service. With none, its calls end `unavailable`. `timed_by` is as in `record`."""
         if not members and self._ignores_empty_list(client, service):
             return
+        if self._published.get((client, service)) != tuple(members):
+            self.quiescence.wake_dependents(view_topic(client, service))
         self._published[client, service] = tuple(members)
         if listener := self._publish_listeners.get((client, service)):
             listener()

@@ -1,14 +1,17 @@
 """Daemons: control-plane processes that run protocols on hosts and communicate only by messages."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TYPE_CHECKING, Any, Literal
+from math import ceil, inf
+from typing import TYPE_CHECKING, Any
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import DsimError
+from sim.engine.control.control_messages import Outcome as Outcome
+from sim.engine.control.control_messages import resend_delay_s
 from sim.engine.control.log_entries import Countdown, State
-from sim.engine.control.timers import PeriodicTimer, ScheduledTimer, SkippablePeriodicRequest, Timer
+from sim.engine.control.timers import PeriodicTimer, ScheduledTimer, SkippablePeriodicRequest, SkippedLoop, Timer
 from sim.engine.kernel_loop import loop
 from sim.kernel.state.codes import NONE
 
@@ -23,7 +26,6 @@ RESET_BYTES = 40.0
 BROKEN_AFTER_S = 15.0
 """Seconds without progress after which a stream breaks. Linux's tcp_retries2 allows more; application timeouts, such as
 the 5 s of etcd 3.4's rafthttp and the 10 s of yamux, allow less."""
-Outcome = Literal["ok", "refused", "reset", "timeout"]
 
 
 @dataclass(slots=True, unsafe_hash=True)  # a frozen class takes three times as long to construct
@@ -136,7 +138,7 @@ class Daemon:
 
     def after(self, delay_s: float, function: Callable[..., object], *arguments: Any) -> Timer:
         """Call a function when the node's monotonic clock has advanced by `delay_s`."""
-        return self._set_timer(self.now + max(delay_s, 0.0) / self._at.clock.rate, function, arguments)
+        return self._set_timer(self.now + self._simulated_s(delay_s), function, arguments)
 
     def at_clock(self, clock_s: float, function: Callable[..., object], *arguments: Any) -> Timer:
         """Call a function once the node's monotonic clock has reached `clock_s`."""
@@ -185,25 +187,65 @@ class Daemon:
         period_s: float,
         function: Callable[[], object],
         first_s: float,
-        steady_peer: Callable[[], Daemon | None],
+        peer: str,
+        timeout_s: float,
+        changes_nothing: Callable[[Outcome], bool],
+        ticks_per_timeout: int = 1,
     ) -> SkippablePeriodicRequest:
-        """Call a function that sends one request of the default size, with the timing of `every`.
+        """Call a function that sends one request of the default size to the host `peer`, with the timing of `every`.
 
-        `steady_peer` returns the daemon that is asked if it replies at once and its reply changes nothing, and
-        otherwise None. Such requests are skipped; wake the returned timer (`cluster.quiescence.wake`) before the reply
-        changes.
+        Requests are skipped while they all have an outcome for which `changes_nothing` is true. It is asked just after
+        a tick; wake the returned timer (`cluster.quiescence.wake`) before its answer changes. A live peer must reply at
+        once. While requests time out, the function sends one in every `ticks_per_timeout` ticks.
         """
+        stops, messages = (self._at, self.cluster.hosts.find_host(peer)), self.cluster.messages
+        outcome: Outcome | None = None
 
         def until(tick: int) -> float:
-            peer = steady_peer()
-            if peer is None or not peer._at.is_running:
+            nonlocal outcome
+            outcome = messages.steady_outcome(*stops)
+            if outcome is None or not changes_nothing(outcome):
                 return tick
-            stops, messages = (self._at, peer._at), self.cluster.messages
-            failed = messages.next_failed_tick(tick - 1, timer.tick_time_s, stops, MESSAGE_BYTES, period_s / 2.0)
-            return max(failed, tick)
+            if outcome != "ok" and (self.now - self.cluster.quiescence.woken_s) * self._at.clock.rate <= timeout_s:
+                return tick  # a request from before the failure may still succeed
+            if outcome == "timeout":
+                return inf
+            limit_s = min(period_s, timeout_s) / 2.0
+            return max(messages.next_failed_tick(tick - 1, timer.tick_time_s, stops, MESSAGE_BYTES, limit_s), tick)
 
-        timer = self.exchange(period_s, function, first_s, until, lambda first, tick: max(first, tick - 1))
+        def resume(first: int, tick: int) -> int:
+            """Replay the requests that may still be pending."""
+            if outcome != "timeout":
+                return max(first, tick - 1)
+            oldest = tick - ceil(timeout_s / period_s) - 1
+            return max(first, oldest - (oldest - (first - 1)) % ticks_per_timeout)
+
+        timer = self.exchange(period_s, function, first_s, until, resume)
         return timer
+
+    def repeat_after(
+        self,
+        delay_s: float,
+        function: Callable[[], object],
+        idle_steps_s: Sequence[float] | None,
+        topics: Iterable[Hashable] = (),
+    ) -> Timer:
+        """Begin the next round of a loop after `delay_s`, as `after` does.
+
+        Give `idle_steps_s` if all further rounds change nothing, take these simulated times one after the other, and
+        end with the same delay. They are then skipped until the system or one of the `topics` changes.
+        """
+        tracker = self.cluster.quiescence
+        if idle_steps_s is None or not tracker.may_skip or not self._at.is_running:
+            return self.after(delay_s, function)
+        pause_s = self._simulated_s(delay_s)
+        timer = SkippedLoop(tracker, self._at, function, self.now + pause_s, (*idle_steps_s, pause_s))
+        tracker.add_dependent(timer, topics)
+        return timer
+
+    def _simulated_s(self, delay_s: float) -> float:
+        """Return the simulated time in which the node's clock advances by `delay_s`."""
+        return max(delay_s, 0.0) / self._at.clock.rate
 
     def send(self, to: str, message: Any, size_bytes: float = MESSAGE_BYTES) -> None:
         """Send a datagram, which arrives at most once."""
@@ -403,7 +445,8 @@ class MessageStream:
         self.sender, self.receiver = sender, receiver
         self.is_broken = False
         self._lives = sender._at.incarnation, receiver._at.incarnation
-        self._put = self._delivered = 0
+        self.opened_s = sender.now
+        self.sent_count = self._delivered = 0
         self._early: dict[int, tuple[Any, MessageRecord | None]] = {}
         receiver._incoming = [*(stream for stream in receiver._incoming if stream.is_alive), self]
 
@@ -413,11 +456,18 @@ class MessageStream:
 
     def send_message(self, message: Any, size_bytes: float) -> None:
         sender, receiver = self.sender, self.receiver
-        network, number = sender.cluster.messages, self._put
-        self._put += 1
+        network, number = sender.cluster.messages, self.sent_count
+        self.sent_count += 1
         record = network.record_message(sender.address, receiver.address, message)
         arrive = partial(self._on_arrival, number, message, record)
         network.send_message(sender._at, receiver._at, size_bytes, arrive, self._should_retransmit)
+
+    def break_time_s(self, sent_s: float) -> float:
+        """Return the time at which a stream breaks if its first message, sent at `sent_s`, never arrives."""
+        time_s, tries = sent_s, 0
+        while time_s - sent_s <= self.sender.broken_after_s:
+            time_s, tries = time_s + resend_delay_s(tries), tries + 1
+        return time_s
 
     def reset(self) -> None:
         """Send a TCP reset from the receiver's machine."""

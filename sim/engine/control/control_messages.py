@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 from math import inf
-from typing import Any
+from typing import Any, Literal
 
 import numpy as np
 
@@ -39,6 +39,7 @@ ONE = np.uint64(1)
 AHEAD = 1024
 """Number of future ticks of a periodic request, such as a heartbeat, that are checked in advance for a lost or late
 message when latency or loss is random."""
+Outcome = Literal["ok", "refused", "reset", "timeout"]
 
 
 @dataclass(eq=False)
@@ -63,6 +64,11 @@ class MessageRecord:
     """Its text in an event log, if that is not the message's own."""
     use: Any = field(default=None, repr=False)
     """In an event log: its `DataUse`, if it concerns the data of a store."""
+
+
+def resend_delay_s(tries: int) -> float:
+    """Return the time from a transmission to the next one, after `tries` earlier retransmissions."""
+    return min(RULES.resend_s * 2.0**tries, RULES.resend_max_s)
 
 
 def host_key(env: Environment, host: Host) -> np.uint64:
@@ -113,6 +119,19 @@ class MessageRoute:
         only by what their sizes cause."""
         return float(self._call_kernel(message_time_entry_point, size_bytes, self.random_key(0.0), number))
 
+    def fixed_latency_s(self, size_bytes: float) -> float:
+        """Return the latency of every message on a deterministic network, without sending one; negative for a loss."""
+        return self.latency_s(size_bytes) if self._network.is_constant else self.sample_latency_s(size_bytes, 0)
+
+    @property
+    def is_cut(self) -> bool:
+        """Whether every message is lost until a fault ends: the receiver has no power, or the network drops them all.
+        A routed network may have another path."""
+        if not self.receiver.node_up:
+            return True
+        has_fixed_path = not self._network.is_constant and not self._env.tables.model.network.routed
+        return has_fixed_path and not self.is_deliverable(self._network.changes)
+
     def send_parcel(
         self, size_bytes: float, latency_s: float, arrive: Callable[[], None], lose: Callable[[], None]
     ) -> bool:
@@ -134,7 +153,8 @@ class MessageRoute:
         changes."""
         if self.places[0] == self.places[1]:
             return True
-        has_cut = self._network.was_route_cut_since(self.sender.site, self.receiver.site, changes)
+        is_current = changes == self._network.changes
+        has_cut = not is_current and self._network.was_route_cut_since(self.sender.site, self.receiver.site, changes)
         return not has_cut and self._call_kernel(message_time_entry_point, 0.0, 0, 0) >= 0.0
 
     def _call_kernel(self, function: Callable[..., Any], *arguments: float) -> Any:
@@ -187,7 +207,7 @@ class MessageInFlight:
         env = self.messages.env
         if not self.tries:
             self.since_s = self.sent_s
-        due_s = self.sent_s + min(RULES.resend_s * 2.0**self.tries, RULES.resend_max_s)
+        due_s = self.sent_s + resend_delay_s(self.tries)
         self.tries += 1
         self.messages.late.add(self)
         env.call_at(max(due_s, env.now), self.route.sender.rank, self.retransmit)
@@ -261,6 +281,31 @@ class ControlNetwork:
 
     # Fast-forwarding of exchanges
 
+    def steady_outcome(self, asker: Host, peer: Host) -> Outcome | None:
+        """Return how requests end while the system does not change, unless a message is lost by chance or the reply is.
+        Return None if the peer is paused, so that they pile up."""
+        if self.route(asker, peer).is_cut:
+            return "timeout"
+        if not peer.up:
+            return "refused"
+        return None if peer.paused else "ok"
+
+    def fixed_round_trip_s(
+        self, asker: Host, peer: Host, request_bytes: float, reply_bytes: float, limit_s: float
+    ) -> tuple[float, float] | None:
+        """Return the latencies of a request and of its reply, if they are always the same and below `limit_s` in
+        sum."""
+        if not self.network.is_deterministic:
+            return None
+        there_s = self.route(asker, peer).fixed_latency_s(request_bytes)
+        back_s = self.route(peer, asker).fixed_latency_s(reply_bytes)
+        return (there_s, back_s) if min(there_s, back_s) >= 0.0 and there_s + back_s < limit_s else None
+
+    def awaits_retransmission(self, hosts: Collection[Host]) -> bool:
+        """Return whether a lost message can still reach one of these hosts while the system does not change."""
+        routes = {message.route for message in self.late if message.route.receiver in hosts}
+        return not all(route.is_cut for route in routes)
+
     def max_latency_s(self, hosts: Collection[Host]) -> float:
         """Return the maximum latency between these hosts; inf if latency is random or messages can be lost."""
         if not self.network.is_constant:
@@ -295,20 +340,28 @@ class ControlNetwork:
             )
 
     def next_failed_tick(
-        self, tick: int, time_s: Callable[[Any], Any], stops: Sequence[Host], size_bytes: float, limit_s: float
+        self,
+        tick: int,
+        time_s: Callable[[Any], Any],
+        stops: Sequence[Host],
+        size_bytes: float,
+        limit_s: float,
+        reply_bytes: float | None = None,
     ) -> float:
         """Return the next failed tick of an exchange from `tick` on, assuming that the system does not change; inf if
         there is none. With random latency or loss only `AHEAD` ticks are checked, and the tick after them is returned
         if none fails.
 
         In each tick, messages go from the first of `stops` to the last and back. `time_s` maps a tick, or an array of
-        ticks, to its start time.
+        ticks, to its start time. Replies have the size of requests, unless `reply_bytes` is given.
         """
         routes = [self.route(*ends) for ends in (*pairwise(stops), *pairwise(reversed(stops)))]
-        if any(message.route.receiver in stops for message in self.late):
+        sizes = [size_bytes] * (len(stops) - 1) + [reply_bytes or size_bytes] * (len(stops) - 1)
+        if self.awaits_retransmission(stops):
             return tick
-        if self.network.is_constant:
-            return inf if sum(route.latency_s(size_bytes) for route in routes) <= limit_s else tick
+        if self.network.is_deterministic:
+            latencies_s = [route.fixed_latency_s(size) for route, size in zip(routes, sizes, strict=True)]
+            return inf if min(latencies_s, default=0.0) >= 0.0 and sum(latencies_s) <= limit_s else tick
         round_trip = np.array([[*range(len(stops)), *reversed(range(len(stops) - 1))]])
         times_s = time_s(np.arange(tick, tick + AHEAD, dtype=np.int64))
-        return tick + self.first_failed_tick(times_s, stops, round_trip, np.array([[size_bytes]]), limit_s)
+        return tick + self.first_failed_tick(times_s, stops, round_trip, np.array([sizes]), limit_s)

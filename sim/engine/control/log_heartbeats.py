@@ -25,7 +25,7 @@ class LogHeartbeats:
         replica = state["replica"][self._row]
         group = state["group"][replica["group"]]
         group["has_daemons"] = 1
-        self._first, self._count, self._first_peer = int(group["first"]), int(group["count"]), int(replica["peers"])
+        self._first, self._first_peer = int(group["first"]), int(replica["peers"])
         groups.on_overdue[self._row] = on_overdue
 
     # Stored views would keep the tables' memory after the run, until a garbage collection.
@@ -37,9 +37,8 @@ class LogHeartbeats:
     def _commits(self) -> Any:
         return self._tables.replicas["commit"]
 
-    @property
-    def has_overdue_follower(self) -> bool:
-        return bool(self._peers["is_overdue"][self._first_peer : self._first_peer + self._count].any())
+    def is_overdue(self, follower: str) -> bool:
+        return bool(self._peers["is_overdue"].item(self._peer_row(follower)))
 
     def commit_for(self, follower: str) -> Position:
         """Return the leader's commit position, but at most what the follower is known to hold."""
@@ -56,7 +55,7 @@ class LogHeartbeats:
             self._tables.replicas["applied"][self._row] = index
 
     def receive_reply(self, follower: str) -> None:
-        if not self._groups.env.is_in_past and self._peers["is_overdue"].item(self._peer_row(follower)):
+        if not self._groups.env.is_in_past and self.is_overdue(follower):
             self._groups.notify_member(codes.HEARTBEAT_REPLY, self._host, self._groups.replica_row(follower))
 
     def _is_awaited(self, index: int) -> bool:

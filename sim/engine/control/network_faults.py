@@ -1,6 +1,7 @@
 """Apply network faults to a running simulation: partitions, loss, latency and changed links."""
 
 from collections.abc import Callable, Sequence
+from functools import cached_property
 from math import prod
 from typing import TYPE_CHECKING
 
@@ -33,6 +34,17 @@ class NetworkFaults:
         self.is_constant = self._is_steady
         """True while no fault is active and nothing is random, so that a message's latency on an idle network depends
         only on its two ends and its size."""
+
+    @cached_property
+    def is_deterministic(self) -> bool:
+        """Whether each message between two places has the same fate: faults at most cut some places off."""
+        if self.is_constant or not self._is_steady or self._tables.model.network.routed:
+            return self.is_constant
+        links, state = self._tables.wires, self._tables.state
+        assert links, "a fault has begun"
+        impairments = state["impairment"][: int(state["impairments"])]
+        is_partial = (impairments["used"] != 0) & (impairments["loss"] < 1.0)
+        return not is_partial.any() and not any(change.loss for change in links.changes)
 
     def was_route_cut_since(self, sender: str | None, receiver: str | None, changes: int) -> bool:
         """Return whether a link on the route between two sites has gone down since network change number `changes`."""
@@ -152,6 +164,7 @@ class NetworkFaults:
     def _adjust_active_fault_count(self, by: int) -> None:
         self._in_force += by
         self.changes += 1
+        vars(self).pop("is_deterministic", None)
         self.is_constant = self._is_steady and self._in_force == 0
 
 

@@ -3,15 +3,19 @@
 The time of tick k is computed from k alone, so it is exactly the same whether earlier ticks fired or were skipped.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from math import ceil, inf
 from typing import TYPE_CHECKING
+
+import numpy as np
 
 from sim.engine.clock import Environment
 from sim.engine.control import quiescence
 
 if TYPE_CHECKING:
     from sim.engine.control.hosts import Host
+
+_ROUNDS_PER_CHUNK = 1 << 14
 
 
 class Timer:
@@ -218,3 +222,46 @@ class SkippablePeriodicRequest(PeriodicTimer):
 
     def _schedule_replay(self) -> None:
         self._schedule_tick(self._resume(self._first, self.next_tick()))
+
+
+class SkippedLoop(Timer):
+    """The timer of a loop whose rounds change nothing, and are skipped until the system is woken.
+
+    The first round begins at `first_s`. Each takes the simulated times `steps_s`, one after the other, up to the start
+    of the next. On waking, the round that is under way is replayed.
+    """
+
+    __slots__ = ("_host", "_steps_s", "_tracker")
+
+    def __init__(
+        self,
+        tracker: quiescence.FastForwardTracker,
+        host: Host,
+        act: Callable[[], object],
+        first_s: float,
+        steps_s: Sequence[float],
+    ) -> None:
+        super().__init__(act)
+        self._tracker, self._host, self.due_s, self._steps_s = tracker, host, first_s, steps_s
+        tracker.skipped[self] = self._schedule_replay
+
+    def cancel(self) -> None:
+        self.is_cancelled = True
+        self._tracker.skipped.pop(self, None)
+
+    def _schedule_replay(self) -> None:
+        env, host = self._tracker.env, self._host
+        start_s = last_round_start_s(self.due_s, self._steps_s, env.now)
+        env.call_at(start_s, host.rank, host.call_when_running, self.fire, host.incarnation)
+
+
+def last_round_start_s(first_s: float, steps_s: Sequence[float], until_s: float) -> float:
+    """Return the last start of a loop's round up to `until_s`, or `first_s` if that is later. The steps are added one
+    by one, so that the result is rounded as the times of simulated rounds are."""
+    while first_s <= until_s:
+        rounds = min(int((until_s - first_s) / sum(steps_s)) + 1, _ROUNDS_PER_CHUNK)
+        starts_s = np.add.accumulate(np.concatenate(([first_s], np.tile(steps_s, rounds))))[:: len(steps_s)]
+        first_s = float(starts_s[np.searchsorted(starts_s, until_s, "right") - 1])
+        if starts_s[-1] > until_s:
+            break
+    return first_s

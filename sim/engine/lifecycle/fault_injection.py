@@ -10,7 +10,7 @@ from sim.core.errors import DsimError
 from sim.engine.clock import Environment
 from sim.engine.control.network_faults import NetworkFaults
 from sim.engine.control.node_clocks import NodeClock
-from sim.engine.control.quiescence import FastForwardTracker
+from sim.engine.control.quiescence import FastForwardTracker, records_topic
 from sim.engine.kernel_loop import loop
 from sim.engine.lifecycle.memory import MemoryPressureState, OomKiller
 from sim.engine.lifecycle.starts import ColdStartRunner
@@ -158,12 +158,13 @@ class FaultInjector:
 
     def hide_address(self, service: str) -> Undo:
         """Make DNS lookups of a service fail."""
-        self._service_row(service).unresolved += 1
 
-        def undo() -> None:
-            self._service_row(service).unresolved -= 1
+        def add_faults(count: int) -> None:
+            self.quiescence.wake_dependents(records_topic(service))
+            self._service_row(service).unresolved += count
 
-        return undo
+        add_faults(1)
+        return partial(add_faults, -1)
 
     def is_hidden(self, service: str) -> bool:
         """Return whether DNS lookups of a service currently fail."""

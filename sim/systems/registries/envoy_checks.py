@@ -121,7 +121,9 @@ class EnvoyHealthChecker(BalancerHealthChecker):
                 self._period_s, start, delay_s, until, lambda first, tick: max(first, tick - 1)
             )
         else:
-            session.timer = self.after(delay_s, start)
+            is_regular = not self.check.interval_jitter_s and delay_s == self.check.down_interval_s
+            steps_s = self._idle_probe_steps_s(session.server) if is_regular else None
+            session.timer = self.repeat_after(delay_s, start, steps_s)
 
     def _cancel_timer(self, session: CheckSession) -> None:
         if session.timer is not None:

@@ -7,15 +7,17 @@ failure. Probes are staggered over the interval. nginx Plus R31 documents the sa
 (ngx_http_upstream_hc_module), except that a new server stays in until `fails` probes have failed.
 
 A probe is either a TCP connection, which a live machine's kernel accepts even if the process is paused, or a request to
-an endpoint, which queues at the server like any other.
+an endpoint, which queues at the server like any other. Only the former is skipped while its result stays the same.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Hashable
 from dataclasses import dataclass
+from functools import partial
 
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
+from sim.engine.control.quiescence import view_topic
 from sim.engine.daemons import Daemon
 from sim.model import HealthCheck
 from sim.systems.registries.health_watch import NAME, HealthCheckTarget
@@ -67,6 +69,8 @@ class HealthProber(Daemon, ABC):
         super().__init__(cluster, host, name)
         self.service, self.check, self.request = service, check, probe
         self.servers = cluster.instances_of(service)
+        self.topics: list[Hashable] = []
+        """What `knows` depends on; see `FastForwardTracker.wake_dependents`."""
 
     @abstractmethod
     def knows(self, server: str) -> bool:
@@ -102,7 +106,7 @@ class HealthProber(Daemon, ABC):
         if not self.knows(server):
             self.verdicts[server] = self._initial_state()
             self.forgotten()
-            self.after(self.check.interval_s, self._probe, server)
+            self.repeat_after(self.check.interval_s, partial(self._probe, server), (), self.topics)
         elif self.check.endpoint is None:
             self._connect(server, lambda outcome: self._on_result(server, outcome))
         else:
@@ -117,6 +121,7 @@ class HealthProber(Daemon, ABC):
             nonlocal is_open
             if is_open:
                 is_open = False
+                timeout.cancel()
                 then(outcome)
 
         def arrive() -> None:
@@ -127,12 +132,25 @@ class HealthProber(Daemon, ABC):
             self._at.call_when_running(lambda: end(outcome), incarnation)
 
         messages.send_message(self._at, host, HANDSHAKE_BYTES, arrive, lambda _: is_open)
-        self.after(self.check.timeout_s, end, "timeout")
+        timeout = self.after(self.check.timeout_s, end, "timeout")
 
     def _on_result(self, server: str, outcome: str) -> None:
         if self.verdicts[server].record_result(outcome == "ok"):
             self.changed(server, outcome)
-        self.after(self._next_delay_s(server), self._probe, server)
+        steps_s = self._idle_probe_steps_s(server) if self.knows(server) else None
+        self.repeat_after(self._next_delay_s(server), partial(self._probe, server), steps_s, self.topics)
+
+    def _idle_probe_steps_s(self, server: str) -> tuple[float, ...] | None:
+        """Return the times that the steps of each further probe take, if these are fixed and it changes nothing."""
+        verdict, messages = self.verdicts[server], self.cluster.messages
+        host, timeout_s = self.cluster.hosts.find_host(server), self._simulated_s(self.check.timeout_s)
+        if self.check.endpoint is not None or verdict.contrary_results:
+            return None
+        if messages.route(self._at, host).is_cut:
+            return None if verdict.is_healthy else (timeout_s,)
+        if verdict.is_healthy != host.up:
+            return None
+        return messages.fixed_round_trip_s(self._at, host, HANDSHAKE_BYTES, HANDSHAKE_BYTES, timeout_s / 2.0)
 
     def _next_delay_s(self, server: str) -> float:
         """Return the delay from the end of one probe to the start of the next."""
@@ -156,6 +174,7 @@ class BalancerHealthChecker(HealthProber):
     def __init__(self, cluster: Cluster, host: str, watch: HealthCheckTarget) -> None:
         super().__init__(cluster, host, f"{NAME}/{watch.service}", watch.service, watch.check, watch.probe_name)
         self.views = cluster.views_of(host, watch.service)
+        self.topics = [view_topic(host, view) for view in self.views]
 
     def started(self) -> None:
         super().started()

@@ -7,7 +7,7 @@ first commit, or when a quorum answers the old leader again. It is too long by a
 some writes of the leader's last interval may still have been committed.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, fields
 from functools import partial
 from math import floor, inf
@@ -15,7 +15,9 @@ from typing import Any, Literal, Protocol
 
 from sim.core.timer_names import TimerNames, timer_names
 from sim.engine.cluster import Cluster
+from sim.engine.control.control_messages import resend_delay_s
 from sim.engine.control.groups import LogSegment
+from sim.engine.daemons import RESET_BYTES, MessageStream
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.model.services import _LEADER_ROLE
 from sim.systems.protocols.raft import HashicorpRaft, Message, Raft, RaftConfig
@@ -169,7 +171,10 @@ class _GroupMember(Protocol):
     def start_bootstrapped(self) -> None: ...
     def process_instantly(self) -> list[Message]: ...
     def cancel_timer(self) -> None: ...
-    def resume_timers(self, since_s: float | None) -> None: ...
+    def resume_timers(self, since_s: float | None, absent: Collection[str]) -> None: ...
+    def is_overdue(self, follower: str) -> bool: ...
+    def stream_to(self, follower: str) -> MessageStream | None: ...
+    def replay_heartbeat(self, follower: str, tick: int) -> None: ...
 
 
 class RaftGroup:
@@ -190,6 +195,9 @@ class RaftGroup:
         """The name under which clients call the leader directly."""
         self._published_leader: list[str] = []
         self._cut_off_clients: set[str] = set()
+        self.absent: Collection[str] = ()
+        """While heartbeats are skipped, the followers that they do not reach."""
+        self._resumed_s = -1.0
 
     def leader(self) -> str | None:
         """Return the leader's host, or None. If two members believe that they lead, the later term wins."""
@@ -237,9 +245,9 @@ class RaftGroup:
             member.raft.step(message)
             in_flight += member.process_instantly()
 
-    # Skipping heartbeats: while all members follow one leader, a heartbeat changes only the time of the last contact.
-    # Then no heartbeat is sent and no follower times out, until an event wakes the system
-    # (`sim.engine.control.quiescence`).
+    # Skipping heartbeats: while a quorum follows one leader, and the others are dead or cut off, a heartbeat changes
+    # only the time of the last contact. Then no heartbeat is sent and no follower times out, until an event wakes the
+    # system (`sim.engine.control.quiescence`).
 
     def try_skip_heartbeats(self, leader: _GroupMember) -> bool:
         """Start skipping the simulation of heartbeats, beginning with the one that is due, if the Raft group is idle
@@ -257,46 +265,79 @@ class RaftGroup:
         )
         if skippable <= 0:
             return False
-        for member in self.members.values():
+        self.absent = self._absent_followers(leader)
+        for member in self._present_members():
             member.cancel_timer()
-        quiescence.skipped[self] = partial(self._replay_heartbeats, leader)
+        stalled = {follower: stream for follower in self.absent if (stream := leader.stream_to(follower))}
+        for stream in stalled.values():
+            stream.is_broken = True  # its messages are all lost, and are replayed on a new one
+        quiescence.skipped[self] = partial(self._replay_heartbeats, leader, next_heartbeat, stalled)
         if skippable < inf:
-            self.cluster.env.call_at(
-                float(leader.time_s(next_heartbeat + skippable * period)), 0, self.resume_heartbeats
-            )
+            self.cluster.env.call_at(leader.time_s(next_heartbeat + skippable * period), 0, self.resume_heartbeats)
         return True
 
     def resume_heartbeats(self) -> None:
         self.cluster.quiescence.wake(self)
 
+    def _absent_followers(self, leader: _GroupMember) -> list[str]:
+        find, messages = self.cluster.hosts.find_host, self.cluster.messages
+        outcomes = {host: messages.steady_outcome(find(leader.host), find(host)) for host in leader.raft.progress}
+        return [host for host, outcome in outcomes.items() if outcome in ("refused", "timeout")]
+
+    def _present_members(self) -> list[_GroupMember]:
+        return [member for host, member in self.members.items() if host not in self.absent]
+
     def _is_steady(self, leader: _GroupMember) -> bool:
-        """Return whether all members are running, follow the leader and have acknowledged its last heartbeat."""
+        """Return whether the members that the leader reaches are a quorum, are running, follow the leader and have
+        acknowledged its last heartbeat."""
         raft = leader.raft
-        if self.is_unwritable or raft.transfer_target is not None or len(leader.heard_s) < len(raft.progress):
+        if self.is_unwritable or raft.transfer_target is not None or not (leader.is_ready and leader.is_running):
             return False
-        last = raft.last_heartbeat_tick(raft.now)
-        return (
-            self.settled_leader() == leader.host
-            and all(member.is_running for member in self.members.values())
-            and all(progress.acknowledged_tick == last for progress in raft.progress.values())
+        absent, last = self._absent_followers(leader), raft.last_heartbeat_tick(raft.now)
+        present = [self.members[follower] for follower in raft.progress if follower not in absent]
+        return raft.config.has_quorum({leader.host, *(member.host for member in present)}) and all(
+            raft.progress[member.host].acknowledged_tick == last
+            and member.is_running
+            and member.leader == leader.host
+            and member.host in leader.heard_s
+            and not leader.is_overdue(member.host)
+            for member in present
         )
 
     def _heartbeats_until_failure(self, leader: _GroupMember, follower: str, first: int) -> float:
-        """Return the number of heartbeats that a follower acknowledges in time before the first that it does not."""
-        period, find = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find_host
-        stops, limit_s = (find(leader.host), find(follower)), self.timers.heartbeat_s
-        return self.cluster.messages.next_failed_tick(
-            0, lambda k: leader.time_s(first + k * period), stops, MESSAGE_BYTES, limit_s
+        """Return the number of heartbeats, from tick `first` on, that end as expected: a live follower acknowledges
+        them in time, the machine of a dead one resets their stream in time, or they are lost."""
+        period, find, messages = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find_host, self.cluster.messages
+        stops, stream = (find(leader.host), find(follower)), leader.stream_to(follower)
+        if (route := messages.route(*stops)).is_cut:
+            # A replay starts where the stream was opened. It must repeat no change, and no earlier replay.
+            if stream is None or stream.opened_s <= max(self.cluster.quiescence.woken_s, self._resumed_s):
+                return 0
+            has_only_heartbeats = leader.time_s(first - stream.sent_count * period) == stream.opened_s
+            is_lost_soon = route.sample_latency_s(MESSAGE_BYTES, 0) < resend_delay_s(0) / 2.0
+            return inf if has_only_heartbeats and is_lost_soon else 0
+        is_dead = not self.members[follower].is_up
+        if is_dead and stream is not None:
+            return 0
+        reply_bytes, limit_s = RESET_BYTES if is_dead else MESSAGE_BYTES, self.timers.heartbeat_s
+        return messages.next_failed_tick(
+            0, lambda k: leader.time_s(first + k * period), stops, MESSAGE_BYTES, limit_s, reply_bytes
         )
 
-    def _replay_heartbeats(self, leader: _GroupMember) -> None:
+    def _replay_heartbeats(self, leader: _GroupMember, skipped_from: int, stalled: dict[str, MessageStream]) -> None:
         """Replay the last two skipped Raft heartbeats, whose replies may still be in flight. All earlier ones count as
-        acknowledged."""
-        raft = leader.raft
-        first = raft.last_heartbeat_tick(leader.tick) - raft.config.heartbeat_ticks
-        since_s = float(leader.time_s(first - 0.5)) if first - 1 > raft.now else None
-        for member in self.members.values():
-            member.resume_timers(since_s)
+        acknowledged, except for those that are still being retransmitted on the streams that were `stalled`."""
+        raft, period = leader.raft, leader.raft.config.heartbeat_ticks
+        first = raft.last_heartbeat_tick(leader.tick) - period
+        since_s = leader.time_s(first - 0.5) if first - 1 > raft.now else None
+        first = max(first, skipped_from)
+        for follower, stream in stalled.items():
+            opened = _last_opening_tick(leader, stream, skipped_from - stream.sent_count * period, first)
+            for tick in range(opened, first, period):
+                leader.replay_heartbeat(follower, tick)
+        for member in self._present_members():
+            member.resume_timers(since_s, self.absent)
+        self.absent, self._resumed_s = (), leader.now
 
     # Journal entries
 
@@ -353,6 +394,22 @@ class RaftGroup:
         if member is self._leader and self.is_unwritable:
             self.is_unwritable = False
             self.cluster.record(self.name, "writable", self.name, f"led by {member.host}")
+
+
+def _last_opening_tick(leader: _GroupMember, stream: MessageStream, opened: int, last: int) -> int:
+    """Return the last tick, up to `last`, whose heartbeat opens a stream to a silent follower. One was opened at tick
+    `opened`, and the first heartbeat after a stream has broken opens the next."""
+    period = leader.raft.config.heartbeat_ticks
+    period_s = leader.time_s(opened + period) - leader.time_s(opened)
+    while True:
+        opened_s = leader.time_s(opened)
+        broken_s = stream.break_time_s(opened_s)
+        tick = opened + int((broken_s - opened_s) / period_s) * period
+        while leader.time_s(tick) < broken_s:
+            tick += period
+        if tick > last:
+            return opened
+        opened = tick
 
 
 class RaftLogReporter:

@@ -5,7 +5,7 @@ the node's disk before they are sent. Peers communicate over streams (TCP).
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from functools import partial
 from math import inf
 from typing import Any
@@ -15,7 +15,7 @@ from sim.engine.control.commands import Checkpoint
 from sim.engine.control.log_entries import State
 from sim.engine.control.log_heartbeats import LogHeartbeats
 from sim.engine.control.timers import Timer
-from sim.engine.daemons import Daemon
+from sim.engine.daemons import Daemon, MessageStream
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import Heartbeat, HeartbeatReply
 from sim.systems.registries.raft_group import (
@@ -230,7 +230,8 @@ class RaftMember(Daemon):
     # Messages, time and the disk
 
     def received(self, sender: str, message: Message) -> None:
-        self.group.resume_heartbeats()
+        if self.host not in self.group.absent:
+            self.group.resume_heartbeats()
         self._advance_clock()
         if isinstance(message, HeartbeatReply) and message.term == self.raft.term:
             self.heard_s[message.sender] = self.now
@@ -243,7 +244,7 @@ class RaftMember(Daemon):
 
     def _wake(self) -> None:
         self._armed_s = inf
-        if self.is_leader and not self._heartbeats.has_overdue_follower and self.group.try_skip_heartbeats(self):
+        if self.is_leader and self.group.try_skip_heartbeats(self):
             return
         self._woke = True
         self._advance_clock()
@@ -335,19 +336,31 @@ class RaftMember(Daemon):
 
     def time_s(self, ticks: Any) -> Any:
         """Return the simulated time of a tick, or of each of an array of ticks."""
-        return self._at.clock.times_s(self._ticker.due_s(ticks))
+        clock = self._at.clock
+        return (clock.time_s if isinstance(ticks, int | float) else clock.times_s)(self._ticker.due_s(ticks))
+
+    def is_overdue(self, follower: str) -> bool:
+        return self._heartbeats.is_overdue(follower)
+
+    def stream_to(self, follower: str) -> MessageStream | None:
+        """Return the stream to a follower, or None if the next message opens a new one."""
+        stream = self._streams.get(self.group.address(follower))
+        return None if stream is None or stream.is_broken else stream
+
+    def replay_heartbeat(self, follower: str, tick: int) -> None:
+        self._call_at(self.time_s(tick), self._send, [Heartbeat(self.host, follower, self.raft.term, tick)])
 
     def cancel_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
         self._timer, self._armed_s = None, inf
 
-    def resume_timers(self, since_s: float | None) -> None:
+    def resume_timers(self, since_s: float | None, absent: Collection[str]) -> None:
         """Restart the Raft timers after the simulator has skipped idle heartbeats. Heartbeats before simulated time
-        `since_s` count as acknowledged; None means that none were skipped."""
+        `since_s` count as acknowledged, except by the `absent` followers; None means that none were skipped."""
         if since_s is not None:
-            self.raft.skip_to(self._ticker.tick(since_s * self._at.clock.rate, self._at.pauses))
-            self.heard_s = dict.fromkeys(self.heard_s, since_s)
+            self.raft.skip_to(self._ticker.tick(since_s * self._at.clock.rate, self._at.pauses), absent)
+            self.heard_s |= {follower: since_s for follower in self.heard_s if follower not in absent}
         self._armed_s, self._timer = self._ticker.due_s(self.raft.due_tick), Timer(self._wake)
         self._call_at(self._at.clock.time_s(self._armed_s), self._timer.fire)
 

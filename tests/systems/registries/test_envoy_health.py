@@ -54,7 +54,10 @@ def checks(monkeypatch: pytest.MonkeyPatch) -> list[tuple[float, str]]:
 
 
 @pytest.mark.parametrize("endpoint", [{}, {"endpoint": "live"}])
-def test_thresholds_and_the_four_intervals(checks: list[tuple[float, str]], endpoint: dict[str, str]) -> None:
+def test_thresholds_and_the_four_intervals(
+    checks: list[tuple[float, str]], endpoint: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(quiescence, "ENABLED", False)
     intervals = {"unhealthy_edge_interval": "500ms", "unhealthy_interval": "7s", "healthy_edge_interval": "250ms"}
     run = run_with(CRASH, None, **intervals, **endpoint)
     after_crash = [(time_s, outcome) for time_s, outcome in checks if time_s > 10.0][:8]

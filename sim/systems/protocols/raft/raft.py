@@ -6,7 +6,7 @@ that of etcd-io/raft: messages in, messages out, no clock and no sockets. The lo
 (`sim.kernel.replication.log`); what an election needs to know of it comes from `Entries`.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from typing import Any, Literal, Protocol
 
@@ -149,14 +149,16 @@ class Raft:
         """Return the tick of the leader's latest heartbeat at or before tick `now`."""
         return now - (now - self.leads_since_tick) % self.config.heartbeat_ticks
 
-    def skip_to(self, now: int) -> None:
-        """Fast-forward to tick `now`, assuming that all heartbeats until then were delivered and acknowledged."""
+    def skip_to(self, now: int, absent: Collection[str] = ()) -> None:
+        """Fast-forward to tick `now`, assuming that all heartbeats until then were delivered and acknowledged, except
+        by the `absent` followers."""
         if not self.is_leader:
             self.note_contact(now)
             self.tick(now)
         self.now = now
-        for progress in self.progress.values():
-            progress.heard_tick = progress.acknowledged_tick = now
+        for follower, progress in self.progress.items():
+            if follower not in absent:
+                progress.heard_tick = progress.acknowledged_tick = now
 
     def stand_for_election(self) -> None:
         """Start an election after the election timeout. With PreVote, the member first asks whether it would win,

@@ -11,7 +11,7 @@ from functools import partial
 
 from sim.core.names import SOURCE
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import Outcome, RpcResult
 from sim.systems.base import System
 from sim.systems.protocols.swim.config import SERF
 from sim.systems.registries.callers import StoreCaller, listener_on, on_reset
@@ -41,10 +41,11 @@ class ConsulCaller(StoreCaller):
         for server in self.listeners:
             self._watch(server)
             first_s = SERF.probe_interval_s * self.uniform()
-            self.poll(SERF.probe_interval_s, partial(self._probe, server), first_s, partial(self._steady_peer, server))
+            probe, changes_nothing = partial(self._probe, server), partial(self._changes_nothing, server)
+            self.poll(SERF.probe_interval_s, probe, first_s, server, DEAD_AFTER_S, changes_nothing)
 
-    def _steady_peer(self, server: str) -> Daemon | None:
-        return None if server in self._dead else self.listeners[server]
+    def _changes_nothing(self, server: str, outcome: Outcome) -> bool:
+        return (outcome == "ok") != (server in self._dead)
 
     def _watch(self, server: str) -> None:
         on_reset(self, self.listeners[server], lambda _: self._set_dead(self._dead | {server}))

@@ -10,8 +10,9 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
+from sim.engine.control.quiescence import records_topic, view_topic
 from sim.engine.control.regions import in_nearest_region, in_nearest_regions
-from sim.engine.daemons import Daemon
+from sim.engine.daemons import RESET_BYTES, Daemon
 from sim.model.entries import regional_entries
 from sim.systems.registries.dns.constants import FOR_EVER_S
 from sim.systems.registries.probing import HealthProber
@@ -39,6 +40,11 @@ class Records(NamedTuple):
 
     members: tuple[str, ...] | None
     ttl_s: float
+
+    @property
+    def size_bytes(self) -> float:
+        """The size of the reply that carries these records."""
+        return QUESTION_BYTES + RECORD_BYTES * len(self.members or ())
 
 
 class DnsQuestion(NamedTuple):
@@ -90,8 +96,7 @@ class DnsDaemon(Daemon):
             self._open[message.number](message.records)
 
     def answer(self, asker: str, question: DnsQuestion, records: Records) -> None:
-        count = len(records.members or ())
-        self.send(asker, DnsReply(question.number, records), QUESTION_BYTES + RECORD_BYTES * count)
+        self.send(asker, DnsReply(question.number, records), records.size_bytes)
 
 
 class DnsClient(DnsDaemon):
@@ -131,14 +136,39 @@ class DnsClient(DnsDaemon):
         name, has_own_cache = self.settings.name, self.settings.keep_s is not None
         timed_by = timer_names(name, "ttl", *(["keep"] if has_own_cache else []))
         self.cluster.publish(self.host, self.service, records.members or (), timed_by=timed_by)
+        if (delay_s := self._next_lookup_delay_s(records)) < FOR_EVER_S:
+            topics = records_topic(self.service), view_topic(self.host, self.service)
+            self.repeat_after(delay_s, self._start_lookup, self._idle_lookup_steps_s(records), topics)
+
+    def _next_lookup_delay_s(self, records: Records) -> float:
         if records.members is None:
-            self.after(max(self.settings.negative_keep_s, FAILURE_RETRY_S), self._start_lookup)
-            return
+            return max(self.settings.negative_keep_s, FAILURE_RETRY_S)
         keep_s = self.settings.keep_s if records.members else self.settings.negative_keep_s or None
-        if keep_s is None:
-            keep_s = records.ttl_s
-        if keep_s < FOR_EVER_S:
-            self.after(max(keep_s, MIN_LOOKUP_INTERVAL_S), self._start_lookup)
+        return max(records.ttl_s if keep_s is None else keep_s, MIN_LOOKUP_INTERVAL_S)
+
+    def _idle_lookup_steps_s(self, records: Records) -> list[float] | None:
+        """Return the times that the steps of each further lookup take, if these are fixed and it returns `records`
+        again. A lookup at a running resolver may renew its cache, which others share."""
+        messages, try_s = self.cluster.messages, self._simulated_s(self.settings.retry_interval_s)
+        steps_s: list[float] = []
+        for server in map(self.cluster.daemon, self.servers * self.settings.attempts):
+            host, answer = self.cluster.hosts.find_host(server.host), None
+            outcome = messages.steady_outcome(self._at, host)
+            if outcome == "ok" and isinstance(server, DnsServer):
+                answer = server.records_for(self.host, self.service)
+            elif outcome in ("ok", None):
+                return None
+            if answer is None and not (outcome == "refused" and self._notices_refusals):
+                steps_s.append(try_s)
+                continue
+            reply_bytes = RESET_BYTES if answer is None else answer.size_bytes
+            round_trip_s = messages.fixed_round_trip_s(self._at, host, QUESTION_BYTES, reply_bytes, try_s / 2.0)
+            if round_trip_s is None:
+                return None
+            steps_s += round_trip_s
+            if answer is not None:
+                return steps_s if answer == records else None
+        return steps_s if records.members is None else None
 
 
 class Resolver(DnsDaemon):
@@ -249,17 +279,26 @@ class DnsServer(DnsDaemon):
 
     def received(self, sender: str, message: Any) -> None:
         if isinstance(message, DnsQuestion):
-            if not self.cluster.is_hidden(message.service):
-                asker = self.cluster.daemon(sender).host
-                members = self.regions.nearest_region_members(asker, message.service, self.kept[message.service])
-                ttl_s = self.settings.ttl_s if members else self.settings.negative_ttl_s
-                self.answer(sender, message, Records(members, ttl_s))
+            if (records := self.records_for(self.cluster.daemon(sender).host, message.service)) is not None:
+                self.answer(sender, message, records)
         elif isinstance(message, ZoneUpdate):
-            self.kept[message.service] = message.members
+            self._store_records(message.service, message.members)
+
+    def records_for(self, asker: str, service: str) -> Records | None:
+        """Return the answer to a query from a host, or None if a fault keeps the server from answering."""
+        if self.cluster.is_hidden(service):
+            return None
+        members = self.regions.nearest_region_members(asker, service, self.kept[service])
+        return Records(members, self.settings.ttl_s if members else self.settings.negative_ttl_s)
+
+    def _store_records(self, service: str, members: tuple[str, ...]) -> None:
+        self.cluster.quiescence.wake_dependents(records_topic(service))
+        self.kept[service] = members
 
     def replace_records(self, service: str, members: tuple[str, ...]) -> None:
         """Replace the DNS records of a service, on this server and on the other servers."""
-        before, self.kept[service] = self.kept[service], members
+        before = self.kept[service]
+        self._store_records(service, members)
         for member in (*before, *(member for member in members if member not in before)):
             if (member in members) != (member in before):
                 name, event = self.settings.name, "registered" if member in members else "evicted"
@@ -276,7 +315,7 @@ class ZoneHealthMonitor(HealthProber):
         assert settings.health is not None
         name = f"{settings.name}/{service}"
         super().__init__(cluster, server.host, name, service, settings.health, settings.probe_name(service))
-        self.server, self.settings = server, settings
+        self.server, self.settings, self.topics = server, settings, [records_topic(service)]
         self.entered = set(server.kept[service])
         """The instances that have a DNS record and a health check."""
 
@@ -288,6 +327,7 @@ class ZoneHealthMonitor(HealthProber):
 
         Source: Route 53 Developer Guide, "How Amazon Route 53 determines the status of health checks".
         """
+        self.cluster.quiescence.wake_dependents(records_topic(self.service))
         (self.entered.add if is_present else self.entered.discard)(server)
         self.verdicts[server] = self._initial_state()
         self._publish_healthy_instances()

@@ -13,7 +13,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.systems.registries.callers import listener_on, on_reset
 
 if TYPE_CHECKING:
@@ -42,8 +42,9 @@ class FailureDetector(Daemon):
         self._silent_since_s: dict[str, float] = {}
         self._answered_s: dict[str, float] = {}
         for server in (server for server in self.servers if server != self.host):
-            heartbeat, steady_peer = partial(self._send_heartbeat, server), partial(self._steady_peer, server)
-            self.poll(HEARTBEAT_S, heartbeat, HEARTBEAT_S * self.uniform(), steady_peer)
+            heartbeat, changes_nothing = partial(self._send_heartbeat, server), partial(self._changes_nothing, server)
+            first_s = HEARTBEAT_S * self.uniform()
+            self.poll(HEARTBEAT_S, heartbeat, first_s, server, self.settings.down_after_s, changes_nothing)
 
     def liveness_changed(self, server: str) -> None:
         """Called when a server has been marked up or down."""
@@ -51,8 +52,8 @@ class FailureDetector(Daemon):
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         reply(None)
 
-    def _steady_peer(self, server: str) -> Daemon | None:
-        return None if server in self._silent_since_s else self.cluster.daemon(f"{server}/{self._role}")
+    def _changes_nothing(self, server: str, outcome: Outcome) -> bool:
+        return server not in self._silent_since_s if outcome == "ok" else server in self.down_since_s
 
     def _send_heartbeat(self, server: str) -> None:
         on_result = partial(self._on_heartbeat_result, server, self.clock_s)

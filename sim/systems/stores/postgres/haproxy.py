@@ -18,7 +18,7 @@ from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
 from sim.engine.control.regions import in_nearest_region
 from sim.engine.control.timers import SkippablePeriodicRequest
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import Daemon, Outcome, RpcResult
 from sim.model.services import NEAREST_ROLE
 from sim.systems.registries.probing import HealthState
 
@@ -64,31 +64,36 @@ class Haproxy(Daemon):
         self._publish()
         self._pauses_until_s = dict.fromkeys(self.servers, -inf)
         """For each server, the time before which no check begins: infinite while one is unanswered."""
-        self._timers = [
-            self.poll(INTERVAL_S, partial(self._check, s), INTERVAL_S * self.uniform(), partial(self._steady_peer, s))
-            for s in self.servers
-        ]
+        self._checked_s = dict.fromkeys(self.servers, -inf)
+        self._timers = []
+        for server in self.servers:
+            check, changes_nothing = partial(self._check, server), partial(self._changes_nothing, server)
+            first_s = INTERVAL_S * self.uniform()
+            self._timers.append(
+                self.poll(INTERVAL_S, check, first_s, server, INTERVAL_S, changes_nothing, ticks_per_timeout=2)
+            )
 
     def _accepts(self, is_primary: bool) -> bool:
         """Return whether a server that responds with this role passes the check."""
         return self._wants_nearest or is_primary == self.wants_primary
 
     def resume_checks(self) -> None:
-        """Stop skipping health checks, because a server's role is about to change."""
+        """Stop skipping health checks, because a server's role, or the known primary, is about to change."""
         for timer in self._timers:
             self.cluster.quiescence.wake(timer)
 
-    def _steady_peer(self, server: str) -> Daemon | None:
-        """Return a server's Patroni if checking it again would change nothing."""
-        verdict, members = self.verdicts[server], self._members
-        primaries = [host for host, member in members.items() if member.is_primary]
-        is_known = verdict.is_healthy == self._accepts(server in primaries) and not verdict.contrary_results
-        return members[server] if is_known and primaries == [self.primary] else None
+    def _changes_nothing(self, server: str, outcome: Outcome) -> bool:
+        """Return whether a server's check has just begun, and would change nothing with this outcome."""
+        verdict, is_primary = self.verdicts[server], self._members[server].is_primary
+        passes = outcome == "ok" and self._accepts(is_primary)
+        names_new_primary = outcome == "ok" and is_primary and server != self.primary
+        is_known = verdict.is_healthy == passes and not verdict.contrary_results and not names_new_primary
+        return is_known and self._checked_s[server] == self.now
 
     def _check(self, server: str) -> None:
         if self.clock_s < self._pauses_until_s[server]:
             return
-        self._pauses_until_s[server] = inf
+        self._pauses_until_s[server], self._checked_s[server] = inf, self.now
         self.ask(f"{server}/patroni", "status", lambda answer: self._on_check_result(server, answer), INTERVAL_S)
 
     def _on_check_result(self, server: str, answer: RpcResult) -> None:
@@ -96,6 +101,7 @@ class Haproxy(Daemon):
         self._pauses_until_s[server] = self.clock_s + INTERVAL_S / 2.0 if answer.outcome == "timeout" else -inf
         is_new = answer.outcome == "ok" and answer.message.is_primary and server != self.primary
         if is_new:
+            self.resume_checks()
             self.primary = server
             self._publish()
         if self.verdicts[server].record_result(answer.outcome == "ok" and self._accepts(answer.message.is_primary)):
