@@ -434,6 +434,14 @@ class _Rpc:
         asker._at.call_when_running(asker._complete_request, self.asker_incarnation, self.number, self.result)
 
 
+def break_time_s(sender: Daemon, sent_s: float) -> float:
+    """Return the time at which a daemon's stream breaks if its first message, sent at `sent_s`, never arrives."""
+    time_s, tries = sent_s, 0
+    while time_s - sent_s <= sender.broken_after_s:
+        time_s, tries = time_s + resend_delay_s(tries), tries + 1
+    return time_s
+
+
 class MessageStream:
     """An ordered, TCP-like message stream between two daemons until either restarts. A lost message blocks later ones.
 
@@ -446,7 +454,7 @@ class MessageStream:
         self.is_broken = False
         self._lives = sender._at.incarnation, receiver._at.incarnation
         self.opened_s = sender.now
-        self.sent_count = self._delivered = 0
+        self._put = self._delivered = 0
         self._early: dict[int, tuple[Any, MessageRecord | None]] = {}
         receiver._incoming = [*(stream for stream in receiver._incoming if stream.is_alive), self]
 
@@ -456,18 +464,17 @@ class MessageStream:
 
     def send_message(self, message: Any, size_bytes: float) -> None:
         sender, receiver = self.sender, self.receiver
-        network, number = sender.cluster.messages, self.sent_count
-        self.sent_count += 1
+        network, number = sender.cluster.messages, self._put
+        self._put += 1
         record = network.record_message(sender.address, receiver.address, message)
         arrive = partial(self._on_arrival, number, message, record)
         network.send_message(sender._at, receiver._at, size_bytes, arrive, self._should_retransmit)
 
-    def break_time_s(self, sent_s: float) -> float:
-        """Return the time at which a stream breaks if its first message, sent at `sent_s`, never arrives."""
-        time_s, tries = sent_s, 0
-        while time_s - sent_s <= self.sender.broken_after_s:
-            time_s, tries = time_s + resend_delay_s(tries), tries + 1
-        return time_s
+    def reopen_until(self, broken_s: float) -> None:
+        """Let messages that are replayed for a time before this stream broke still use it."""
+        if self.is_broken:
+            self.is_broken = False
+            self.sender._call_at(broken_s, self._mark_broken)
 
     def reset(self) -> None:
         """Send a TCP reset from the receiver's machine."""

@@ -55,9 +55,9 @@ SYSTEMS: dict[str, Changes] = {
 }
 CONFIGURED = {"registry redis": "redis", "store redis": "data", "store postgres": "data", "store kafka": "data"}
 """The components whose leader is configured: primaries, and the preferred leader of a Kafka partition."""
-FIXED_DELAYS = {"_start_campaign", "_join_queue", "_check_load", "ask", "_expire", "_check_lock"}
-"""Timers that are no periodic work of a real process: the start of an election, the simulator's own check for overload,
-the opening of go-micro's watch, and the expiry of a key or of Patroni's lock, whose renewals have their own phase."""
+FIXED_DELAYS = {"_start_campaign", "_join_queue", "ask", "_expire", "_check_lock"}
+"""Timers that are no periodic work of a real process: the start of an election, the opening of go-micro's watch, and
+the expiry of a key or of Patroni's lock, whose renewals have their own phase."""
 
 
 def model(changes: Changes) -> Model:

@@ -20,8 +20,8 @@ services:
   api: {instances: 3, cpu: 1ms, liveness_probe: {period: 10s}}
 traffic: {users: {to: web, arrivals: constant(5/s)}}
 """
-SHARED = {"_fill_cache", "_check_load"}
-"""Eureka's cache refresh on the wall clock, and the simulator's own check for overload."""
+SHARED = {"_fill_cache"}
+"""Eureka's cache refresh on the wall clock."""
 ONE_SHOT = {"ask", "_expire"}
 """The opening of go-micro's watch, and the expiry of one key on all its Redis replicas."""
 

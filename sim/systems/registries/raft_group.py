@@ -11,21 +11,30 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, fields
 from functools import partial
 from math import floor, inf
-from typing import Any, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Literal
 
 from sim.core.timer_names import TimerNames, timer_names
 from sim.engine.cluster import Cluster
-from sim.engine.control.control_messages import resend_delay_s
 from sim.engine.control.groups import LogSegment
 from sim.engine.daemons import RESET_BYTES, MessageStream
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.model.services import _LEADER_ROLE
-from sim.systems.protocols.raft import HashicorpRaft, Message, Raft, RaftConfig
+from sim.systems.protocols.raft import HashicorpRaft, Raft, RaftConfig
 from sim.systems.protocols.raft.config import ElectionRules
+from sim.systems.protocols.raft.messages import Heartbeat
 from sim.systems.registries.consensus import MemberCosts
+from sim.systems.registries.raft_outages import (
+    MESSAGE_BYTES,
+    FutileElections,
+    absent_peers,
+    is_stream_settled,
+    replay_lost_messages,
+    silent_streams,
+)
 
-MESSAGE_BYTES = 100.0
-"""Size of a heartbeat, and of any other election message."""
+if TYPE_CHECKING:
+    from sim.systems.registries.raft_member import RaftMember
+
 WARMUP_TIMEOUTS = 50
 """Number of election timeouts to fast-forward when a Raft group is bootstrapped, so that the periodic checks of
 hashicorp/raft's followers have a random phase."""
@@ -140,43 +149,6 @@ class RaftTicker:
         return floor((clock_s - self._start_s) / self._tick_s + 1e-6)
 
 
-class _GroupMember(Protocol):
-    """What a group needs from its members. `RaftMember` implements and documents it."""
-
-    host: str
-    cluster: Cluster
-    group: RaftGroup
-    kept: dict[str, Any]
-    heard_s: dict[str, float]
-    is_ready: bool
-
-    @property
-    def raft(self) -> Raft: ...
-    @property
-    def now(self) -> float: ...
-    @property
-    def tick(self) -> int: ...
-    @property
-    def is_up(self) -> bool: ...
-    @property
-    def is_running(self) -> bool: ...
-    @property
-    def is_leader(self) -> bool: ...
-    @property
-    def leader(self) -> str | None: ...
-    @property
-    def last_quorum_contact_s(self) -> float: ...
-    def time_s(self, ticks: Any) -> Any: ...
-    def create_state_machine(self) -> None: ...
-    def start_bootstrapped(self) -> None: ...
-    def process_instantly(self) -> list[Message]: ...
-    def cancel_timer(self) -> None: ...
-    def resume_timers(self, since_s: float | None, absent: Collection[str]) -> None: ...
-    def is_overdue(self, follower: str) -> bool: ...
-    def stream_to(self, follower: str) -> MessageStream | None: ...
-    def replay_heartbeat(self, follower: str, tick: int) -> None: ...
-
-
 class RaftGroup:
     """A Raft cluster. `name` is that of its registry or store; `hosts` are its server instances."""
 
@@ -185,8 +157,8 @@ class RaftGroup:
     ) -> None:
         self.costs = costs or MemberCosts()
         self.cluster, self.name, self.hosts, self.timers = cluster, name, tuple(hosts), timers
-        self.members: dict[str, _GroupMember] = {}
-        self._leader: _GroupMember | None = None
+        self.members: dict[str, RaftMember] = {}
+        self._leader: RaftMember | None = None
         self.is_unwritable = False
         self._unwritable_since_s = 0.0
         self._is_founded = False
@@ -197,7 +169,7 @@ class RaftGroup:
         self._cut_off_clients: set[str] = set()
         self.absent: Collection[str] = ()
         """While heartbeats are skipped, the followers that they do not reach."""
-        self._resumed_s = -1.0
+        self.futile_elections = FutileElections(self)
 
     def leader(self) -> str | None:
         """Return the leader's host, or None. If two members believe that they lead, the later term wins."""
@@ -236,6 +208,18 @@ class RaftGroup:
                 member.raft.skip_to(member.raft.now + WARMUP_TIMEOUTS * self.timers.election_ticks)
             member.raft.tick(member.raft.now + since_heartbeat)
             member.start_bootstrapped()
+        if self.costs.message_s:
+            self.cluster.env.call_at(self.timers.election_s, 0, self._check_load, 1)
+
+    def _check_load(self, number: int) -> None:
+        """Find the members whose Raft loop waits for its share of the CPU long enough to matter."""
+        env = self.cluster.env
+        env.call_at((number + 1) * self.timers.election_s, 0, self._check_load, number + 1)
+        running = env.tables.state["instance"]["running"]
+        limit = 0.1 * self.timers.heartbeat_s / self.costs.message_s
+        for host, member in self.members.items():
+            if (running.item(env.tables.instance_row[host]) > limit) != member.is_overloaded:
+                member.set_overloaded(not member.is_overloaded)
 
     def _deliver_initial_messages(self) -> None:
         in_flight = [message for member in self.members.values() for message in member.process_instantly()]
@@ -249,7 +233,7 @@ class RaftGroup:
     # only the time of the last contact. Then no heartbeat is sent and no follower times out, until an event wakes the
     # system (`sim.engine.control.quiescence`).
 
-    def try_skip_heartbeats(self, leader: _GroupMember) -> bool:
+    def try_skip_heartbeats(self, leader: RaftMember) -> bool:
         """Start skipping the simulation of heartbeats, beginning with the one that is due, if the Raft group is idle
         and stable. Return whether skipping started."""
         raft, quiescence = leader.raft, self.cluster.quiescence
@@ -265,13 +249,10 @@ class RaftGroup:
         )
         if skippable <= 0:
             return False
-        self.absent = self._absent_followers(leader)
+        self.absent = absent_peers(leader)
         for member in self._present_members():
             member.cancel_timer()
-        stalled = {follower: stream for follower in self.absent if (stream := leader.stream_to(follower))}
-        for stream in stalled.values():
-            stream.is_broken = True  # its messages are all lost, and are replayed on a new one
-        quiescence.skipped[self] = partial(self._replay_heartbeats, leader, next_heartbeat, stalled)
+        quiescence.skipped[self] = partial(self._replay_heartbeats, leader, next_heartbeat, silent_streams(leader))
         if skippable < inf:
             self.cluster.env.call_at(leader.time_s(next_heartbeat + skippable * period), 0, self.resume_heartbeats)
         return True
@@ -279,21 +260,23 @@ class RaftGroup:
     def resume_heartbeats(self) -> None:
         self.cluster.quiescence.wake(self)
 
-    def _absent_followers(self, leader: _GroupMember) -> list[str]:
-        find, messages = self.cluster.hosts.find_host, self.cluster.messages
-        outcomes = {host: messages.steady_outcome(find(leader.host), find(host)) for host in leader.raft.progress}
-        return [host for host, outcome in outcomes.items() if outcome in ("refused", "timeout")]
+    def resume_member(self, host: str) -> None:
+        """Stop skipping a member's heartbeats or elections, because something else happens to it."""
+        if host in self.futile_elections.hosts:
+            self.cluster.quiescence.wake(self.futile_elections)
+        elif host not in self.absent:
+            self.resume_heartbeats()
 
-    def _present_members(self) -> list[_GroupMember]:
+    def _present_members(self) -> list[RaftMember]:
         return [member for host, member in self.members.items() if host not in self.absent]
 
-    def _is_steady(self, leader: _GroupMember) -> bool:
+    def _is_steady(self, leader: RaftMember) -> bool:
         """Return whether the members that the leader reaches are a quorum, are running, follow the leader and have
         acknowledged its last heartbeat."""
         raft = leader.raft
         if self.is_unwritable or raft.transfer_target is not None or not (leader.is_ready and leader.is_running):
             return False
-        absent, last = self._absent_followers(leader), raft.last_heartbeat_tick(raft.now)
+        absent, last = absent_peers(leader), raft.last_heartbeat_tick(raft.now)
         present = [self.members[follower] for follower in raft.progress if follower not in absent]
         return raft.config.has_quorum({leader.host, *(member.host for member in present)}) and all(
             raft.progress[member.host].acknowledged_tick == last
@@ -304,40 +287,35 @@ class RaftGroup:
             for member in present
         )
 
-    def _heartbeats_until_failure(self, leader: _GroupMember, follower: str, first: int) -> float:
+    def _heartbeats_until_failure(self, leader: RaftMember, follower: str, first: int) -> float:
         """Return the number of heartbeats, from tick `first` on, that end as expected: a live follower acknowledges
         them in time, the machine of a dead one resets their stream in time, or they are lost."""
         period, find, messages = leader.raft.config.heartbeat_ticks, self.cluster.hosts.find_host, self.cluster.messages
-        stops, stream = (find(leader.host), find(follower)), leader.stream_to(follower)
-        if (route := messages.route(*stops)).is_cut:
-            # A replay starts where the stream was opened. It must repeat no change, and no earlier replay.
-            if stream is None or stream.opened_s <= max(self.cluster.quiescence.woken_s, self._resumed_s):
-                return 0
-            has_only_heartbeats = leader.time_s(first - stream.sent_count * period) == stream.opened_s
-            is_lost_soon = route.sample_latency_s(MESSAGE_BYTES, 0) < resend_delay_s(0) / 2.0
-            return inf if has_only_heartbeats and is_lost_soon else 0
-        is_dead = not self.members[follower].is_up
-        if is_dead and stream is not None:
+        stops, is_dead = (find(leader.host), find(follower)), not self.members[follower].is_up
+        is_cut = messages.route(*stops).is_cut
+        if (is_cut or is_dead) and not is_stream_settled(leader, follower):
             return 0
+        if is_cut:
+            return inf
         reply_bytes, limit_s = RESET_BYTES if is_dead else MESSAGE_BYTES, self.timers.heartbeat_s
         return messages.next_failed_tick(
             0, lambda k: leader.time_s(first + k * period), stops, MESSAGE_BYTES, limit_s, reply_bytes
         )
 
-    def _replay_heartbeats(self, leader: _GroupMember, skipped_from: int, stalled: dict[str, MessageStream]) -> None:
+    def _replay_heartbeats(
+        self, leader: RaftMember, skipped_from: int, silent: dict[str, MessageStream | None]
+    ) -> None:
         """Replay the last two skipped Raft heartbeats, whose replies may still be in flight. All earlier ones count as
-        acknowledged, except for those that are still being retransmitted on the streams that were `stalled`."""
+        acknowledged, except for those that are still being retransmitted to the `silent` followers."""
         raft, period = leader.raft, leader.raft.config.heartbeat_ticks
         first = raft.last_heartbeat_tick(leader.tick) - period
         since_s = leader.time_s(first - 0.5) if first - 1 > raft.now else None
-        first = max(first, skipped_from)
-        for follower, stream in stalled.items():
-            opened = _last_opening_tick(leader, stream, skipped_from - stream.sent_count * period, first)
-            for tick in range(opened, first, period):
-                leader.replay_heartbeat(follower, tick)
+        ticks = range(skipped_from, max(first, skipped_from) + 1, period)
+        for follower, stream in silent.items():
+            replay_lost_messages(leader, stream, ticks, partial(Heartbeat, leader.host, follower, raft.term))
         for member in self._present_members():
             member.resume_timers(since_s, self.absent)
-        self.absent, self._resumed_s = (), leader.now
+        self.absent = ()
 
     # Journal entries
 
@@ -350,7 +328,7 @@ class RaftGroup:
     def record(self, event: str, host: str, term: int, timed_by: TimerNames = ()) -> None:
         self.cluster.record(self.name, event, host, f"term {term}", timed_by=timed_by)
 
-    def on_leader_elected(self, member: _GroupMember, term: int) -> None:
+    def on_leader_elected(self, member: RaftMember, term: int) -> None:
         if self._leader is not None:
             self.mark_unwritable(self._leader)
         self._leader = member
@@ -361,7 +339,7 @@ class RaftGroup:
         )
         self._publish_leader([member.host])
 
-    def on_leadership_lost(self, member: _GroupMember) -> None:
+    def on_leadership_lost(self, member: RaftMember) -> None:
         """Withdraw a leader that has died or stepped down, unless it has a successor already."""
         self.mark_unwritable(member)
         if member is self._leader:
@@ -381,7 +359,7 @@ class RaftGroup:
         if client in self.cluster.clients_of(self.leader_view):
             self.cluster.publish(client, self.leader_view, [] if is_cut_off else self._published_leader)
 
-    def mark_unwritable(self, member: _GroupMember) -> None:
+    def mark_unwritable(self, member: RaftMember) -> None:
         """Mark the group unwritable: its leader died, stepped down, was superseded, or lost its quorum."""
         if member is self._leader and not self.is_unwritable:
             self.is_unwritable, self._unwritable_since_s = True, member.last_quorum_contact_s
@@ -389,33 +367,17 @@ class RaftGroup:
                 self.name, "unwritable", self.name, f"led by {member.host}", at_s=member.last_quorum_contact_s
             )
 
-    def mark_writable(self, member: _GroupMember) -> None:
+    def mark_writable(self, member: RaftMember) -> None:
         """Mark the group writable: a quorum answers the leader, which has committed in its term."""
         if member is self._leader and self.is_unwritable:
             self.is_unwritable = False
             self.cluster.record(self.name, "writable", self.name, f"led by {member.host}")
 
 
-def _last_opening_tick(leader: _GroupMember, stream: MessageStream, opened: int, last: int) -> int:
-    """Return the last tick, up to `last`, whose heartbeat opens a stream to a silent follower. One was opened at tick
-    `opened`, and the first heartbeat after a stream has broken opens the next."""
-    period = leader.raft.config.heartbeat_ticks
-    period_s = leader.time_s(opened + period) - leader.time_s(opened)
-    while True:
-        opened_s = leader.time_s(opened)
-        broken_s = stream.break_time_s(opened_s)
-        tick = opened + int((broken_s - opened_s) / period_s) * period
-        while leader.time_s(tick) < broken_s:
-            tick += period
-        if tick > last:
-            return opened
-        opened = tick
-
-
 class RaftLogReporter:
     """Reports a member's log to the invariant checkers whenever it applies entries or changes its role."""
 
-    def __init__(self, member: _GroupMember) -> None:
+    def __init__(self, member: RaftMember) -> None:
         self._member, self._groups = member, member.cluster.groups
         self._ends: dict[int, int] = {}
         """For each leader epoch, its last index in the Raft log as last reported to the invariant checkers."""

@@ -19,7 +19,6 @@ from sim.engine.daemons import Daemon, MessageStream
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import Heartbeat, HeartbeatReply
 from sim.systems.registries.raft_group import (
-    MESSAGE_BYTES,
     RESULT_BY_OUTCOME,
     RaftGroup,
     RaftLogReporter,
@@ -27,6 +26,7 @@ from sim.systems.registries.raft_group import (
     RaftTicker,
     Then,
 )
+from sim.systems.registries.raft_outages import MESSAGE_BYTES
 
 ENTRY_BYTES = 256.0
 """Default size of a log entry; `StateMachine.size_bytes` may override it."""
@@ -123,8 +123,6 @@ class RaftMember(Daemon):
         self._has_started = True
         if self._record is not None:
             self._record.report_restart()
-        if self.group.costs.message_s:
-            self.every(self.group.timers.election_s, self._check_load, self.group.timers.election_s)
         self.heard_term(groups.current_term(self.host), None)
         self.process_ready()
 
@@ -143,7 +141,7 @@ class RaftMember(Daemon):
         self.leader_lost_s = self.clock_s
         """The time, on this member's clock, since which it has known no Raft leader. The value is meaningless while it
         knows a leader."""
-        self._hands_over = self._hangs = self._is_overloaded = self._awaits_cpu = False
+        self._hands_over = self._hangs = self.is_overloaded = self._awaits_cpu = False
         self.is_ready = self._woke = False
         """Whether this member is the Raft leader and has applied an entry of its own term, which implies that it has
         applied everything that earlier leaders committed."""
@@ -212,13 +210,13 @@ class RaftMember(Daemon):
 
     def heard_term(self, term: int, leader: str | None) -> None:
         if term > self.raft.term:
-            self.group.resume_heartbeats()
+            self.group.resume_member(self.host)
             self._advance_clock()
             self.raft.become_follower(term, leader)
             self.process_ready()
 
     def hangs(self, does: bool) -> None:
-        self.group.resume_heartbeats()
+        self.group.resume_member(self.host)
         self._hangs = does
         self.process_ready()
 
@@ -230,8 +228,7 @@ class RaftMember(Daemon):
     # Messages, time and the disk
 
     def received(self, sender: str, message: Message) -> None:
-        if self.host not in self.group.absent:
-            self.group.resume_heartbeats()
+        self.group.resume_member(self.host)
         self._advance_clock()
         if isinstance(message, HeartbeatReply) and message.term == self.raft.term:
             self.heard_s[message.sender] = self.now
@@ -244,7 +241,8 @@ class RaftMember(Daemon):
 
     def _wake(self) -> None:
         self._armed_s = inf
-        if self.is_leader and self.group.try_skip_heartbeats(self):
+        try_skip = self.group.try_skip_heartbeats if self.is_leader else self.group.futile_elections.try_skip
+        if try_skip(self):
             return
         self._woke = True
         self._advance_clock()
@@ -258,7 +256,7 @@ class RaftMember(Daemon):
         for a disk write."""
         self._report_state()
         while not (self._hangs or self._awaits_cpu) and (ready := self.raft.ready()) is not None:
-            if self._is_overloaded:
+            if self.is_overloaded:
                 self._awaits_cpu = True
                 self.compute(self.group.costs.message_s * max(len(self.group.hosts) - 1, 1), self._on_cpu_done)
             self._send(ready.messages)
@@ -269,14 +267,11 @@ class RaftMember(Daemon):
             self._report_state()
         self._arm_timer()
 
-    def _check_load(self) -> None:
-        """Let each round of the Raft loop wait for its share of the CPU, if that wait is long enough to matter."""
-        tables = self.cluster.env.tables
-        running = tables.state["instance"]["running"][tables.instance_row[self.host]]
-        is_overloaded = bool(running * self.group.costs.message_s > 0.1 * self.group.timers.heartbeat_s)
-        if is_overloaded and not self._is_overloaded:
+    def set_overloaded(self, is_overloaded: bool) -> None:
+        """Set whether each round of the Raft loop waits for its share of the CPU."""
+        if is_overloaded:
             self.cluster.quiescence.wake_all()
-        self._is_overloaded = is_overloaded
+        self.is_overloaded = is_overloaded
 
     def _on_cpu_done(self) -> None:
         self._awaits_cpu = False
@@ -328,7 +323,7 @@ class RaftMember(Daemon):
 
     @property
     def is_running(self) -> bool:
-        return self._at.is_running and not (self._hangs or self._is_overloaded or self._awaits_cpu)
+        return self._at.is_running and not (self._hangs or self.is_overloaded or self._awaits_cpu)
 
     @property
     def tick(self) -> int:
@@ -342,13 +337,13 @@ class RaftMember(Daemon):
     def is_overdue(self, follower: str) -> bool:
         return self._heartbeats.is_overdue(follower)
 
-    def stream_to(self, follower: str) -> MessageStream | None:
-        """Return the stream to a follower, or None if the next message opens a new one."""
-        stream = self._streams.get(self.group.address(follower))
+    def stream_to(self, peer: str) -> MessageStream | None:
+        """Return the stream to a peer, or None if the next message opens a new one."""
+        stream = self._streams.get(self.group.address(peer))
         return None if stream is None or stream.is_broken else stream
 
-    def replay_heartbeat(self, follower: str, tick: int) -> None:
-        self._call_at(self.time_s(tick), self._send, [Heartbeat(self.host, follower, self.raft.term, tick)])
+    def replay_message(self, tick: int, message: Message) -> None:
+        self._call_at(self.time_s(tick), self._send, [message])
 
     def cancel_timer(self) -> None:
         if self._timer is not None:

@@ -93,6 +93,13 @@ def servers(product: str) -> dict[str, str]:
     return own or {name: node for name, node in nodes.items() if name.startswith("api")}
 
 
+def majority(product: str) -> list[str]:
+    """Return the first servers of a product's main service, more than half of them."""
+    first = next(iter(servers(product)))
+    alike = [name for name in servers(product) if name.rpartition("-")[0] == first.rpartition("-")[0]]
+    return alike[: len(alike) // 2 + 1]
+
+
 def model_of(product: str, seed: int, end_s: float = END_S) -> Model:
     """Return a system with a few faults that overlap. Most are long; short ones interrupt a settled outage."""
     rng = np.random.default_rng([seed, *product.encode()])
@@ -122,6 +129,10 @@ def model_of(product: str, seed: int, end_s: float = END_S) -> Model:
         length_s = end_s * rng.uniform(0.001, choose(0.02, 0.5, 0.5))
         start_s = round(end_s * rng.uniform(0.02, 0.6), choose(0, 3))
         scenario["failures"][f"fault {number}"] = fault | {"at": f"{start_s}s", "for": f"{length_s:.3f}s"}
+    for server in majority(product) if rng.random() < 0.4 else ():
+        start_s, length_s = end_s * rng.uniform(0.1, 0.3), end_s * rng.uniform(0.3, 0.6)
+        fault = {"crash": choose(server, servers(product)[server])}
+        scenario["failures"][f"loss of {server}"] = fault | {"at": f"{start_s:.3f}s", "for": f"{length_s:.3f}s"}
     return load(scenario).resolve("baseline")
 
 

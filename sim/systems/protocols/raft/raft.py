@@ -160,6 +160,15 @@ class Raft:
             if follower not in absent:
                 progress.heard_tick = progress.acknowledged_tick = now
 
+    def skip_elections(self, until: int) -> list[int]:
+        """Fast-forward over the pre-votes up to tick `until`, assuming that all failed. Return their ticks."""
+        ticks = []
+        while (due := self.due_tick) <= until:
+            self.now = due
+            self.restart_timeout()
+            ticks.append(due)
+        return ticks
+
     def stand_for_election(self) -> None:
         """Start an election after the election timeout. With PreVote, the member first asks whether it would win,
         without incrementing its term (T9.6)."""
@@ -175,12 +184,16 @@ class Raft:
         self.restart_timeout()
         if not pre:
             self.vote = self.id
-        last_term, last_index = self.entries.last_entry(self.id)
         for voter in sorted(self.config.members):
             if voter == self.id:
                 self.send(VoteReply(self.id, self.id, term, granted=True, pre=pre))
             else:
-                self.send(VoteRequest(self.id, voter, term, last_index, last_term, pre, transfer))
+                self.send(self.vote_request(voter, pre, transfer))
+
+    def vote_request(self, voter: str, pre: bool, transfer: bool = False) -> VoteRequest:
+        """Return a candidate's request for a vote in its term, or for a pre-vote in the next."""
+        last_term, last_index = self.entries.last_entry(self.id)
+        return VoteRequest(self.id, voter, self.term + 1 if pre else self.term, last_index, last_term, pre, transfer)
 
     def received_vote_reply(self, reply: VoteReply) -> None:
         if not reply.granted or self.role != ("precandidate" if reply.pre else "candidate"):
