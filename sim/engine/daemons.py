@@ -274,9 +274,14 @@ class Daemon:
         """Send a message on a stream (TCP): in order, with retransmissions, until the stream breaks."""
         if not self._at.up:
             return
-        if to not in self._streams or self._streams[to].is_broken:
+        if self.stream_to(to) is None:
             self._streams[to] = MessageStream(self, self.cluster.daemon(to))
         self._streams[to].send_message(message, size_bytes)
+
+    def stream_to(self, to: str) -> MessageStream | None:
+        """Return the stream to an address, or None if the next message opens a new one."""
+        stream = self._streams.get(to)
+        return None if stream is None or stream.is_broken else stream
 
     def ask(
         self,

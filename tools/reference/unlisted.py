@@ -47,7 +47,8 @@ UNLISTED = {
     "sim.accounting.resource.Resource": "contributes costs_availability event narrowed needs_trigger settings",
     "sim.core.parameters.Parameter": "attribute check describe_allowed_values is_list is_within_limits item_kind",
     "sim.core.parameters.Settings": "adopt made parameters required",
-    "sim.engine.daemons.Daemon": "broken_after_s exchange handle_process_death is_of_pod issue poll repeat_after",
+    "sim.engine.daemons.Daemon": """
+        broken_after_s exchange handle_process_death is_of_pod issue poll repeat_after stream_to""",
     "sim.engine.measures.measure.Measure": """
         exact excess heading infinite is_cost is_rest limit looks_at margin meaning
         missing_value_sentence only_if_claimed phrase place primary sentence shown_if_variants_differ table text

@@ -15,7 +15,7 @@ from sim.engine.control.commands import Checkpoint
 from sim.engine.control.log_entries import State
 from sim.engine.control.log_heartbeats import LogHeartbeats
 from sim.engine.control.timers import Timer
-from sim.engine.daemons import Daemon, MessageStream
+from sim.engine.daemons import Daemon
 from sim.systems.protocols.raft import HardState, Message, Raft, Ready
 from sim.systems.protocols.raft.messages import Heartbeat, HeartbeatReply
 from sim.systems.registries.raft_group import (
@@ -336,11 +336,6 @@ class RaftMember(Daemon):
 
     def is_overdue(self, follower: str) -> bool:
         return self._heartbeats.is_overdue(follower)
-
-    def stream_to(self, peer: str) -> MessageStream | None:
-        """Return the stream to a peer, or None if the next message opens a new one."""
-        stream = self._streams.get(self.group.address(peer))
-        return None if stream is None or stream.is_broken else stream
 
     def replay_message(self, tick: int, message: Message) -> None:
         self._call_at(self.time_s(tick), self._send, [message])

@@ -36,7 +36,7 @@ def absent_peers(member: RaftMember) -> list[str]:
 def is_stream_settled(member: RaftMember, peer: str) -> bool:
     """Return whether the future of the stream to an absent peer is known. A dead peer's machine has reset it, or it
     breaks at a fixed time because all its messages are lost."""
-    cluster, stream = member.cluster, member.stream_to(peer)
+    cluster, stream = member.cluster, member.stream_to(member.group.address(peer))
     route = cluster.messages.route(*map(cluster.hosts.find_host, (member.host, peer)))
     if not route.is_cut:
         return stream is None
@@ -46,7 +46,8 @@ def is_stream_settled(member: RaftMember, peer: str) -> bool:
 
 def silent_streams(member: RaftMember) -> dict[str, MessageStream | None]:
     """Return the open stream, if any, to each peer whose machine does not answer."""
-    return {peer: member.stream_to(peer) for peer, outcome in peer_outcomes(member).items() if outcome == "timeout"}
+    silent = (peer for peer, outcome in peer_outcomes(member).items() if outcome == "timeout")
+    return {peer: member.stream_to(member.group.address(peer)) for peer in silent}
 
 
 def replay_lost_messages(

@@ -16,6 +16,7 @@ from sim.scenario import load
 from tests.validation.swarm import rest
 
 END_S = 600.0
+STATES = ("healthy", "process", "host", "majority", "zone")
 Settings = dict[str, Any]
 
 
@@ -36,6 +37,7 @@ PRODUCTS: dict[str, Settings] = {
     "postgres": _store("postgres", {"call": "db.write"}, replicas=2),
     "postgres_reads": _store("postgres", {"call": "db.read_stale"}, replicas=1),
     "postgres_synchronous": _store("postgres", {"call": "db.write"}, replicas=2, synchronous="on"),
+    "postgres_dcs_3": _store("postgres", {"call": "db.write"}, replicas=2, dcs_nodes="control"),
     "etcd": _store("etcd", {"call": "db.get"}),
     "etcd_5": _store("etcd", {"call": "db.put"}, members=5),
     "consul": _store("consul", {"call": "db.put"}),
@@ -98,6 +100,20 @@ def majority(product: str) -> list[str]:
     first = next(iter(servers(product)))
     alike = [name for name in servers(product) if name.rpartition("-")[0] == first.rpartition("-")[0]]
     return alike[: len(alike) // 2 + 1]
+
+
+def settled_model(product: str, state: str, end_s: float) -> Model:
+    """Return a system with little traffic that enters one of `STATES` at 10 s, and stays in it."""
+    first, nodes = majority(product)[0], servers(product)
+    faults: list[Settings] = {
+        "healthy": [],
+        "process": [{"crash": first}],
+        "host": [{"crash": nodes[first]}],
+        "majority": [{"crash": server} for server in majority(product)],
+        "zone": [{"outage": {"zone": "a"}}],
+    }[state]
+    failures = {f"fault {number}": fault | {"at": "10s", "for": f"{end_s}s"} for number, fault in enumerate(faults)}
+    return load(system(product, end_s, 1.0) | {"failures": failures}).resolve("baseline")
 
 
 def model_of(product: str, seed: int, end_s: float = END_S) -> Model:

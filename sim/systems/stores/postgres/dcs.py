@@ -73,7 +73,13 @@ class DcsData:
 
     def __init__(self, state: DcsState, ttl_s: float, watchers: tuple[str, ...]) -> None:
         self.state, self.ttl_s, self.watchers = state, ttl_s, watchers
+        self.before_change: Callable[[], None] = lambda: None
         self.restart_leases(0.0)
+
+    def fast_forward(self, now_s: float, last_bytes: float) -> None:
+        """Account for skipped renewals of all keys, of which the primary's last one reported `last_bytes`."""
+        self.state = replace(self.state, last_bytes=last_bytes)
+        self.restart_leases(now_s)
 
     def restart_leases(self, now_s: float) -> None:
         """Give every lease its whole time again, as etcd does when it has a new leader."""
@@ -122,6 +128,7 @@ class Dcs(Daemon):
             nonlocal missing
             missing -= answer is not None and answer.outcome == "ok"
             if missing == 0 and (answer is None or answer.outcome == "ok"):
+                self._data.before_change()
                 if self.state.leader is not None and self.now > self._data.lock_until_s + 2.0 * PEER_TIMEOUT_S:
                     self._data.restart_leases(self.now)  # there was no majority that could let the lock expire
                 act()
@@ -156,11 +163,20 @@ class Dcs(Daemon):
 
     def _check_lock(self) -> None:
         """Let the lock expire if its time is over, and come back when it next can be."""
-        left_s = self._data.lock_until_s - self.now
-        if self.state.leader is not None and left_s <= ROUNDING_S:
+        if self.state.leader is None:
+            self._lock_check = self.after(self._data.ttl_s, self._check_lock)
+        elif self._data.lock_until_s - self.now <= ROUNDING_S:
             self._with_majority(self._expire_if_due)
-            left_s = PEER_TIMEOUT_S
-        self.after(self._data.ttl_s if self.state.leader is None else left_s, self._check_lock)
+            self._lock_check = self.after(PEER_TIMEOUT_S, self._check_lock)
+        else:
+            self._lock_check = self._set_timer(self._data.lock_until_s, self._check_lock, ())
+
+    def stop_lock_checks(self) -> None:
+        if self.is_up:
+            self._lock_check.cancel()
+
+    def resume_lock_checks(self, since_s: float) -> None:
+        self._lock_check = self._set_timer(since_s, self._check_lock, ())
 
     def _expire_if_due(self) -> None:
         if self.state.leader is not None and self._data.lock_until_s <= self.now + ROUNDING_S:

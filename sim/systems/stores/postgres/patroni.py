@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
-from sim.engine.control.timers import Timer
+from sim.engine.control.timers import Timer, last_round_start_s
 from sim.engine.daemons import Daemon, RpcResult
 from sim.model.services import NEAREST_ROLE
 from sim.systems.stores.postgres import dcs
@@ -24,6 +24,7 @@ from sim.systems.stores.postgres.dcs import (
     StatusChanged,
 )
 from sim.systems.stores.postgres.haproxy import Haproxy
+from sim.systems.stores.postgres.idle_cycles import IdleCycles
 from sim.systems.stores.postgres.roles import REPLICA
 from sim.systems.stores.postgres.transactions import Transactions
 
@@ -103,9 +104,14 @@ class Patroni(Daemon):
         if self._is_stopping:
             return
         self._schedule_cycle(self.settings.loop_wait_s)
-        self.database.record_lost_writes()
-        renewal = RenewLeaderLock(self.term, self.cluster.groups.log_length(self.host)[1])
-        self._ask_dcs(renewal, self._on_dcs_response)
+        if not self.cluster.env.is_in_past:
+            self.database.record_lost_writes()
+        last_bytes = self.cluster.groups.log_length(self.host)[1]
+        if not (self.is_primary and self.database.idle_cycles.try_skip(self, last_bytes)):
+            self._renew_keys(last_bytes)
+
+    def _renew_keys(self, last_bytes: float) -> None:
+        self._ask_dcs(RenewLeaderLock(self.term, last_bytes), self._on_dcs_response)
 
     def _ask_dcs(self, message: Any, then: Callable[[RpcResult], None], since_s: float | None = None) -> None:
         """Send a request to the DCS, retrying until it responds or `retry_timeout` has passed. Each member gets an
@@ -127,6 +133,7 @@ class Patroni(Daemon):
 
     def received(self, sender: str, message: Any) -> None:
         """Handle a notification that the leader lock is free or has a new holder, or that the primary has written."""
+        self.database.idle_cycles.resume()
         if isinstance(message, StatusChanged):
             self.run_cycle()
         elif message.leader != self.host and (not self.is_primary or message.term > self.term):
@@ -154,6 +161,39 @@ class Patroni(Daemon):
             self._follow(None, self.term)
         elif not self._is_racing:
             self._run_for_leader(state)
+
+    # Skipped cycles
+
+    @property
+    def dcs_address(self) -> str:
+        return self._dcs_members[0]
+
+    @property
+    def cycle_s(self) -> float:
+        """The simulated time from one cycle to the next."""
+        return self._simulated_s(self.settings.loop_wait_s)
+
+    @property
+    def next_cycle_s(self) -> float:
+        assert self._timer is not None
+        return self._timer.due_s
+
+    def has_nothing_to_do(self, state: DcsState) -> bool:
+        """Return whether this member runs, awaits no response, and has the role that the DCS gives it."""
+        is_busy = self._asks or self._is_racing or self._is_acquiring or self._is_stopping
+        return self._at.is_running and not is_busy and self._following == (state.leader, state.term)
+
+    def stop_cycles(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def resume_cycles(self, since_s: float) -> None:
+        """Replay a replica's cycles from the last one before `since_s`."""
+        start_s = last_round_start_s(self.next_cycle_s, [self.cycle_s], since_s)
+        self._timer = self._set_timer(start_s, self.run_cycle, ())
+
+    def replay_cycle(self, time_s: float, last_bytes: float) -> None:
+        self._call_at(time_s, self._renew_keys, last_bytes)
 
     # The race for the lock
 
@@ -246,6 +286,22 @@ class Patroni(Daemon):
         self._needed, self._names = needed, names
         self.cluster.groups.set_synchronous_standbys(self.host, needed, names)
 
+    def _wanted_standbys(self, state: DcsState) -> tuple[frozenset[str], int]:
+        """Return the replicas that should confirm commits, and how many of them must."""
+        confirmed_index = self.cluster.groups.confirmed_index_by_standby(self.host)
+        connected = state.members.intersection(name for name, index in confirmed_index.items() if index)
+        if self.settings.strict and len(connected) < self.settings.required_sync_replicas:
+            connected = frozenset(self.others)
+        return connected, min(self.settings.required_sync_replicas, len(connected))
+
+    def has_chosen_voters(self, state: DcsState) -> bool:
+        """Return whether this primary and the DCS both have the synchronous set that they should have."""
+        if self.settings.required_sync_replicas == 0:
+            return True
+        connected, needed = self._wanted_standbys(state)
+        votes = len(connected) - needed
+        return (state.voters, state.votes, self._names, self._needed) == (connected, votes, connected, needed)
+
     def _choose_voters(self, state: DcsState) -> None:
         """Make the connected, caught-up replicas the synchronous set (`_process_quorum_replication`).
 
@@ -253,16 +309,11 @@ class Patroni(Daemon):
         postgresql/sync.py). First raise the votes needed for promotion, then change which replicas confirm commits, and
         once these have caught up, make them the voters.
         """
-        if self.settings.required_sync_replicas == 0:
+        if self.cluster.env.is_in_past or self.has_chosen_voters(state):
             return
         confirmed_index = self.cluster.groups.confirmed_index_by_standby(self.host)
-        connected = state.members.intersection(name for name, index in confirmed_index.items() if index)
-        if self.settings.strict and len(connected) < self.settings.required_sync_replicas:
-            connected = frozenset(self.others)
-        needed = min(self.settings.required_sync_replicas, len(connected))
+        connected, needed = self._wanted_standbys(state)
         votes = len(connected) - needed
-        if (state.voters, state.votes, self._names, self._needed) == (connected, votes, connected, needed):
-            return
         term, both = self.term, state.voters | connected
         last = self.cluster.groups.log_length(self.host)[0]
 
@@ -336,9 +387,9 @@ class Database:
         state = DcsState(first, first, voters=voters, votes=votes, members=frozenset(settings.hosts))
         watchers = tuple(f"{host}/{NAME}" for host in settings.hosts)
         data = dcs.DcsData(state, settings.ttl_s, watchers)
-        for member in settings.agents:
-            dcs.Dcs(cluster, member, settings.agents, data)
+        dcs_servers = [dcs.Dcs(cluster, member, settings.agents, data) for member in settings.agents]
         self.members = [Patroni(cluster, host, settings, self) for host in settings.hosts]
+        self.idle_cycles = IdleCycles(cluster, data, dcs_servers, self.members)
         for role in ("", REPLICA, NEAREST_ROLE):
             for client in cluster.clients_of(f"{settings.name}/{role}" if role else settings.name):
                 self._proxies.append(Haproxy(cluster, client, settings, role))
