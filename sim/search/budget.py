@@ -3,7 +3,7 @@
 import math
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
@@ -38,6 +38,10 @@ class EventLimitError(Exception):
 
 class TimeLimitError(Exception):
     """The runs were aborted at `RunBudget.deadline_s`."""
+
+
+class _RejectedError(Exception):
+    """Cancels the remaining runs of a model that its first runs reject."""
 
 
 @dataclass
@@ -123,8 +127,40 @@ class RunBudget:
         """
         ended: dict[int, Experiment] = {}
         self._simulate([with_plan(model) for model in models], ended.__setitem__)
-        tried = [replace(scenario, variants=(model.variant,), models={model.variant: model}) for model in models]
-        return [runs_only(build_results(one, ended[index], 0.0)) for index, one in enumerate(tried)]
+        return [_trial_results(scenario, model, ended[index]) for index, model in enumerate(models)]
+
+    def results_until(
+        self, scenario: Scenario, model: Model, is_rejected: Callable[[Results], bool], known: Sequence[Run] = ()
+    ) -> Results:
+        """Simulate a model's replications after the `known` ones, and stop once its first runs reject it.
+
+        `is_rejected` sees the first run, the first two and so on, in whatever order they finish. So neither the results
+        nor the runs that count depend on the workers. An automatic warm-up depends on all replications, so such a model
+        always gets all of them. Raises: as `run` does.
+        """
+        if model.run.warmup_auto:
+            return self.results(scenario, [model])[0]
+        planned, before = with_plan(model), self.spent
+        runs = list(known[: model.run.replications])
+        first, waiting = len(runs), dict[int, Run]()
+        empty: Results | None = None
+
+        def results_so_far() -> Results:
+            nonlocal empty
+            empty = empty or _trial_results(scenario, model, Experiment([planned], list(runs), None))
+            return replace(empty, runs=list(runs))
+
+        def on_run(run: Run) -> None:
+            waiting[run.replication] = run
+            while len(runs) in waiting:
+                runs.append(waiting.pop(len(runs)))
+                if len(runs) < model.run.replications and is_rejected(results_so_far()):
+                    raise _RejectedError
+
+        if first < model.run.replications and not (runs and is_rejected(results_so_far())):
+            self._simulate([planned], lambda index, ended: None, first, on_run=on_run)
+            self.spent = before + len(runs) - first
+        return _trial_results(scenario, model, Experiment([planned], runs, None))
 
     def known_long_run(self, model: Model) -> LongRun | None:
         """Return what `long_run` has estimated for this model with any number of replications, or None."""
@@ -179,7 +215,12 @@ class RunBudget:
         return ended[0]
 
     def _simulate(
-        self, models: Sequence[Model], finish: Callable[[int, Experiment], None], first: int = 0, reserve: int = 0
+        self,
+        models: Sequence[Model],
+        finish: Callable[[int, Experiment], None],
+        first: int = 0,
+        reserve: int = 0,
+        on_run: Callable[[Run], None] = lambda run: None,
     ) -> None:
         before, count = self.spent, sum(model.run.replications - first for model in models)
         if not count:
@@ -205,7 +246,8 @@ class RunBudget:
 
         self.report_answer()
         started_s = time.perf_counter()
-        run_experiments([[model] for model in models], take, self.workers, watch, first=first)
+        with suppress(_RejectedError):
+            run_experiments([[model] for model in models], take, self.workers, watch, first=first, on_run=on_run)
         self._simulating_s += time.perf_counter() - started_s
         self._estimate_limit()
 
@@ -217,6 +259,11 @@ class RunBudget:
         left_s = (time.perf_counter() - self._began_s) / max(done, 1) * (self.limit - done)
         estimate = f", at most {format_configured_duration(round(left_s))} left" if done else ""
         self.progress(f"{self.activity}: run {done:,} of at most {self.limit:,}{estimate}")
+
+
+def _trial_results(scenario: Scenario, model: Model, ended: Experiment) -> Results:
+    tried = replace(scenario, variants=(model.variant,), models={model.variant: model})
+    return runs_only(build_results(tried, ended, 0.0))
 
 
 def resume_advice(limit: int, *, is_interrupted: bool) -> str:

@@ -5,15 +5,16 @@ miss a rare collapse.
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from sim.answer.judgements.claims import claim_sentence
 from sim.core.numbers import format_configured_duration
+from sim.core.statistics import mean_estimate
 from sim.core.statistics.samples import FEW_OUTAGES
 from sim.core.words import listed
-from sim.engine.observed.collapse import find_final_failure
+from sim.engine.observed.collapse import find_final_failure, has_collapsed
 from sim.engine.observed.effects import violations_text
 from sim.engine.observed.run import Run
 from sim.experiment.long_run.questions import is_about_long_run
@@ -39,6 +40,9 @@ EVENTS = 50_000_000
 """Budget of simulated events for confirming one search result; it is exceeded only to reach `FEWEST_RUNS` runs."""
 SEED_OFFSET = 1_000_003
 RISK = 0.05
+EARLY_RISK = 0.001
+"""The error probability of each test that may refute a claim before the last run. Such a test accepts nothing, so it
+takes no part of `RISK`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,6 +197,9 @@ class JudgedTrial:
 class ClaimTrials:
     """Runs variations of a scenario within a budget, and judges them by the same claims.
 
+    A variation gets no further runs once it is rejected: at its first collapse, or when it clearly fails after 1, 2, 4,
+    8, … runs. One that passes always has all its runs.
+
     If the runs see too few faults, a variation that they do not refute gets one long run, which judges the claims that
     have a long-run value. That estimate also serves its confirmation.
     """
@@ -201,12 +208,19 @@ class ClaimTrials:
     claims: Sequence[Claim]
     budget: RunBudget
 
-    def judge(self, model: Model, risk: float = RISK) -> JudgedTrial:
-        """Judge a model on its own seed and replications. Raises: BudgetSpentError."""
-        return self._judge(model, model, risk)
+    def judge(
+        self, model: Model, known: Sequence[Run] = (), fails_clearly: Callable[[JudgedTrial], bool] | None = None
+    ) -> JudgedTrial:
+        """Judge a model on its own seed and replications. Raises: BudgetSpentError.
+
+        Args:
+            known: the model's first runs, if they have been simulated.
+            fails_clearly: decides from the first runs whether the others are needless, instead of a significance test.
+        """
+        return self._judge(model, model, RISK, known, fails_clearly)
 
     def confirm(self, model: Model, runs: int, attempt: int = 1, risk: float = RISK) -> JudgedTrial:
-        """Judge a model on `runs` runs with a fresh seed. Raises: BudgetSpentError."""
+        """Judge a model on up to `runs` runs with a fresh seed. Raises: BudgetSpentError."""
         trial = self._judge(model, with_plan(model, seed=fresh_seed(model.run.seed, attempt), replications=runs), risk)
         summary = summarize_confirmation_runs(trial.results, model.variant, risk)
         long_run = tuple(one for one in trial.judged if one.is_long_run)
@@ -214,13 +228,33 @@ class ClaimTrials:
         summary = replace(summary, long_run=long_run, unproven=tuple(one.claim.text for one in doubted))
         return replace(trial, confirmation=summary)
 
-    def _judge(self, model: Model, planned: Model, risk: float) -> JudgedTrial:
+    def _judge(
+        self,
+        model: Model,
+        planned: Model,
+        risk: float,
+        known: Sequence[Run] = (),
+        fails_clearly: Callable[[JudgedTrial], bool] | None = None,
+    ) -> JudgedTrial:
         """Judge a model on the runs of `planned`, which may have another seed."""
-        (results,) = self.budget.results(self.scenario, [planned])
-        outline = results.models[model.variant]
-        trial = JudgedTrial(
-            results, self._judgements(results, risk), StabilityCheck(planned, outline).worst(results.runs)
-        )
+        check: StabilityCheck | None = None
+
+        def judge_runs(results: Results, risk: float) -> JudgedTrial:
+            nonlocal check
+            check = check or StabilityCheck(planned, results.models[model.variant])
+            return JudgedTrial(results, self._judgements(results, risk), check.worst(results.runs))
+
+        def is_rejected(results: Results) -> bool:
+            count, last = len(results.runs), results.runs[-1]
+            is_due = count.bit_count() == 1 or count == len(known)
+            if not (is_due or last.stopped or has_collapsed(last, results.models[model.variant])):
+                return False
+            so_far = judge_runs(results, EARLY_RISK)
+            so_far = replace(so_far, unestimated=tuple(long_run_claims(self.claims, model)))
+            return so_far.stability.is_collapse or (fails_clearly or _fails_significantly)(so_far)
+
+        results = self.budget.results_until(self.scenario, planned, is_rejected, known)
+        trial, outline = judge_runs(results, risk), results.models[model.variant]
         if not self.budget.known_long_run(model):
             if not (beyond_runs := long_run_claims(self.claims, model, results.runs)):
                 return trial
@@ -242,6 +276,16 @@ class ClaimTrials:
         runs = [run for run in trial.results.runs if is_undisturbed(run, model, outline)]
         judged = self._judgements(replace(trial.results, runs=runs), risk) if runs else ()
         return any(one.status == "fails" for one in judged if is_about_long_run(one.claim))
+
+
+def _fails_significantly(trial: JudgedTrial) -> bool:
+    """Return whether a backlog grows significantly, or a claim fails that needs no long run.
+
+    The test of a backlog need not be strict, because after the last run any growth beyond the allowance rejects.
+    """
+    amounts, allowances = trial.stability.budgets.T
+    is_growing = trial.instability and mean_estimate((amounts - allowances).tolist()).low > 0.0
+    return bool(is_growing) or any(one.status == "fails" and one.claim not in trial.unestimated for one in trial.judged)
 
 
 def _is_unproven(judged: ClaimJudgement) -> bool:

@@ -1,6 +1,7 @@
 """Searches confirm their result on fresh runs, and step back where that fails."""
 
 import json
+import re
 from dataclasses import replace
 from pathlib import Path
 
@@ -43,7 +44,9 @@ def test_a_size_that_collapses_now_and_then_is_not_enough(tmp_path: Path) -> Non
     found = json.loads(dsim(str(file), "errors < 0.1%", "--over", "services.db.instances=1..4", "--json").stdout)
     assert found["enough"] == "3"
     assert (found["confirmation"]["runs"], found["confirmation"]["collapsed"]) == (60, 0)
-    assert found["answer"][2].startswith("2 was not confirmed on 60 fresh runs (--seed 1000004), of which 2 collapsed")
+    assert re.match(
+        r"2 was not confirmed on \d+ fresh runs \(--seed 1000004\), of which 1 collapsed", found["answer"][2]
+    )
     assert "none collapsed, so the risk of a collapse is below 5 % per run" in found["answer"][3]
 
 

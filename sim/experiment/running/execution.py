@@ -54,6 +54,7 @@ def run_experiments(
     progress: Report | None = None,
     folder: Path | None = None,
     first: int = 0,
+    on_run: Callable[[Run], None] = lambda run: None,
 ) -> int:
     """Run the variants of several scenarios together, and return how many runs came from the store.
 
@@ -61,6 +62,7 @@ def run_experiments(
         finish: called with a group's index and its runs as soon as the last of them has finished.
         folder: the folder for recorded requests.
         first: the first replication to run; earlier ones have been run already.
+        on_run: as for `run_groups`; it does not receive the pilot runs.
     """
     watch = _progress_callback([model for models in groups for model in models], progress or (lambda reached: None))
     warmups, watch = find_warmups(groups, workers, watch)
@@ -74,7 +76,7 @@ def run_experiments(
     def finish_group(number: int, runs: Sequence[Run]) -> None:
         finish(number, Experiment(settled[number], runs, warmups.get(number)))
 
-    return run_groups(settled, finish_group, workers, watch, folder, first)
+    return run_groups(settled, finish_group, workers, watch, folder, first, on_run)
 
 
 def find_warmups(groups: Sequence[Sequence[Model]], workers: Workers, watch: Watch) -> tuple[dict[int, Warmup], Watch]:

@@ -49,6 +49,7 @@ def run_groups(
     watch: Watch = lambda done, simulated_s, events: None,
     folder: Path | None = None,
     first: int = 0,
+    on_run: Callable[[Run], None] = lambda run: None,
 ) -> int:
     """Run every replication of every model of all groups, and return how many runs came from the store.
 
@@ -56,6 +57,7 @@ def run_groups(
         finish: called with a group's runs when the last of them has finished; they are not kept afterwards.
         folder: the folder for recorded requests.
         first: the first replication to run; earlier ones have been run already.
+        on_run: called with each run when it has finished. An exception cancels the other runs.
     """
     jobs = [(number, job) for number, models in enumerate(groups) for job in _replication_jobs(models, folder, first)]
     runs: list[dict[int, Run]] = [{} for _ in groups]
@@ -64,6 +66,7 @@ def run_groups(
     def take(index: int, run: Run) -> None:
         group, job = jobs[index]
         run.fault_free = FaultFreeRun(job.model, job.replication) if run.faults else None
+        on_run(run)
         runs[group][index] = run
         if len(runs[group]) == sizes[group]:
             finish(group, [run for _, run in sorted(runs[group].items())])

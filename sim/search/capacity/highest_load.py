@@ -13,9 +13,10 @@ from sim.answer.judgements.claims import claim_sentence
 from sim.core.address_space.limits import MemoryLimitError
 from sim.core.errors import DsimError, ScenarioErrors, UndecidedError
 from sim.core.statistics import Estimate
-from sim.core.statistics.crossing import ObjectiveExcess, interpolate_crossing_load
+from sim.core.statistics.crossing import STEEP, ObjectiveExcess, interpolate_crossing_load
 from sim.core.traffic import Closed
 from sim.core.traffic.simple import Renewal, SteadyArrivals
+from sim.engine.observed.run import Run
 from sim.experiment.running.execution import check_plan, check_workers
 from sim.experiment.selection.variant_resources import VariantResources
 from sim.experiment.verdicts.judging import judge_claim
@@ -224,6 +225,8 @@ class _CapacitySearch:
         """For each load, the number of confirmation runs that the budget allows."""
         self.probes: dict[float, tuple[LoadTrial, JudgedTrial]] = {}
         """The single runs that give the first range, by load."""
+        self.runs: dict[float, Sequence[Run]] = {}
+        """The runs of each load so far, to which further replications are added."""
         self.may_need_long_runs = bool(long_run_claims(self.trials.claims, self.model))
         self.is_corner = is_coarse
         self.is_open = bool(opened)
@@ -304,6 +307,7 @@ class _CapacitySearch:
         finally:
             budget.events_per_run = math.inf
         self.probes[load] = (trial := self._load_trial(load, judged, math.nan)), judged
+        self.runs[load] = judged.results.runs
         budget.start_pacing()
         return trial.worst_log_excess < 0.0
 
@@ -332,6 +336,7 @@ class _CapacitySearch:
                 raise DsimError(self._holds_at_all_loads_message()) from None
             highest = max(self.points)
             load, is_limit = Estimate(highest, highest, highest), False
+        self.runs.clear()
         found = self._capacity(load, is_limit=is_limit)
         if is_limit and found.is_long_run(found.binding):
             found = replace(found, load=proven_load(found.curve))
@@ -376,7 +381,7 @@ class _CapacitySearch:
                     f"{self.model.variant}: no load was confirmed: "
                     f"even at {words.format_percentage(point.load)} of the "
                     f"file's load, {point.instability or 'the claim fails'} "
-                    f"over {runs} fresh runs (--seed {fresh_seed(self.model.run.seed)})"
+                    f"over {point.replications} fresh runs (--seed {fresh_seed(self.model.run.seed)})"
                 )
         if not refuted:
             return replace(found, confirmation=fresh.confirmation)
@@ -396,12 +401,22 @@ class _CapacitySearch:
 
     def _try_load(self, load: float, replications: int) -> LoadTrial:
         """Simulate one load of the capacity search, with the same random numbers as every other load."""
-        judged = self.trials.judge(with_plan(self._start_load(load), replications=replications))
+        model = with_plan(self._start_load(load), replications=replications)
+        judged = self.trials.judge(model, self.runs.get(load, ()), partial(self._fails_by_far, load, replications))
+        self.runs[load] = judged.results.runs
         trial, self.points[load] = self._evaluate_load(load, judged)
         self.search.has_long_runs |= bool(self.points[load].long_run)
         self.fresh_runs[load] = runs_to_confirm(judged.results.runs, None)
         self.trials.budget.start_pacing()
-        return trial
+        return trial.extended_to(replications)
+
+    def _fails_by_far(self, load: float, replications: int, so_far: JudgedTrial) -> bool:
+        """Return whether a load fails even if its other runs are flawless, and is too far from the limit to locate it
+        by interpolation."""
+        trial = self._load_trial(load, so_far, math.nan)
+        is_decided_by_runs = [*(goal.claim not in so_far.unestimated for goal in self.goals), True]
+        log_excess = replace(trial, excess=trial.excess[is_decided_by_runs]).worst_log_excess
+        return log_excess > max(STEEP, math.log(replications / trial.replications))
 
     def _start_load(self, load: float) -> Model:
         """Return the model at a load, and report the progress of the next runs under that load."""
@@ -435,6 +450,7 @@ class _CapacitySearch:
             results.fates(),
             judged.instability,
             tuple(one for one in judged.judged if one.is_long_run),
+            judged.stability.is_collapse,
         )
 
     def _first_failing_goal(self, failed: LoadTrial | None) -> CapacityGoal | NoBacklogGrowthGoal:

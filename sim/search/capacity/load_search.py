@@ -1,13 +1,13 @@
 """The algorithm of the capacity search: which loads are simulated, and with how many replications.
 
-It steps up from a low load until the claim fails, narrows the bracket from both sides, and adds replications until the
-result is precise enough. So it finds the first load at which the claim fails, even if the claim holds again at a higher
-one.
+It steps up from a low load until the claim fails, narrows the bracket from both sides, and adds replications to its two
+ends until the result is precise enough. So it finds the first load at which the claim fails, even if the claim holds
+again at a higher one.
 """
 
 import math
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import numpy as np
 
@@ -68,6 +68,11 @@ class LoadTrial:
     @property
     def replications(self) -> int:
         return int(self.excess.shape[2])
+
+    def extended_to(self, replications: int) -> LoadTrial:
+        """Return the trial of a load that was rejected early, with the mean of its runs in place of those left out."""
+        left_out = (0, 0), (0, 0), (0, replications - self.replications)
+        return replace(self, excess=np.pad(self.excess, left_out, "mean"))
 
     @property
     def worst_log_excess(self) -> float:
@@ -144,12 +149,12 @@ class LoadSearch:
     def bracketing_trials(self) -> tuple[LoadTrial | None, LoadTrial | None]:
         """Return the results at the two loads that enclose the capacity: the last passing load before the first failing
         one, and that failing load."""
-        known = self.completed_trials()
+        known = [self.trials[load] for load in sorted(self.trials)]
         fails = next((number for number, trial in enumerate(known) if trial.worst_log_excess >= 0.0), len(known))
         return (known[fails - 1] if fails else None), (known[fails] if fails < len(known) else None)
 
     def _next_load(self) -> float | None:
-        """Return the next load to simulate, or None if the passing and the failing load are close enough."""
+        """Return the next load to simulate, or None if the bracket is narrow enough and has all its runs."""
         below, above = self.bracketing_trials()
         if below is None and above is None:
             return self.round_to_users(min(self._start, self.ceiling))
@@ -158,12 +163,10 @@ class LoadSearch:
             return self._higher_load(below)
         if below is None:
             return self._lower_load(above)
-        self._start = below.load
-        return self._load_in_bracket(below, above)
+        incomplete = (end.load for end in (below, above) if end.replications < self.replications)
+        return self._load_in_bracket(below, above) or next(incomplete, None)
 
     def _higher_load(self, below: LoadTrial) -> float:
-        if tried := [load for load in self.trials if load > below.load]:
-            return min(tried)
         most = self.most if self._has_analytic_saturation else 1.0
         if below.load >= min(MOST * most, self.ceiling) or self._is_saturated_without_failing(below):
             raise ClaimAlwaysHoldsError
@@ -196,8 +199,6 @@ class LoadSearch:
         return is_full and (below.load >= HOPELESS * self.most or below.worst_log_excess <= before.worst_log_excess)
 
     def _lower_load(self, above: LoadTrial) -> float:
-        if tried := [load for load in self.trials if load < above.load]:
-            return max(tried)
         least = max(LEAST, 1.0 / self.users if self.users else 0.0)
         if above.load <= least:
             raise ClaimNeverHoldsError
@@ -207,7 +208,7 @@ class LoadSearch:
         """Return the next load to try between the passing and the failing one, or None if they are close enough.
 
         It aims just past the interpolated crossing, towards the farther end. Every third step bisects, which helps if
-        the excess jumps.
+        the excess jumps. So does every step from a load without any excess, which gives no slope.
         """
         rise, factor = above.worst_log_excess - below.worst_log_excess, above.load / below.load
         near = COARSE if self.is_coarse else LONG_RUN_NEAR if self.has_long_runs else NEAR
@@ -217,7 +218,7 @@ class LoadSearch:
         level = 0.4 * STEEP if above.worst_log_excess > -below.worst_log_excess else -0.4 * STEEP
         self._steps += 1
         load = (below.load + above.load) / 2.0
-        if self._steps % 3:
+        if self._steps % 3 and below.worst_log_excess > math.log(LEAST_EXCESS):
             loads, heights = (
                 np.array([below.load, above.load]),
                 np.array([below.worst_log_excess, above.worst_log_excess]),

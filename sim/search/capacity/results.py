@@ -69,6 +69,8 @@ class LoadPoint:
     long_run: tuple[ClaimJudgement, ...] = ()
     """The claims that were judged over months of faults, because the runs see too few of those. A load that fails in
     its runs gets no long run; the value of such a claim is then nan, unless the runs refute it."""
+    has_collapsed: bool = False
+    """Whether a run collapsed. The load then got no further runs."""
 
     @property
     def _is_undecided(self) -> bool:

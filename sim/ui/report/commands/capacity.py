@@ -26,7 +26,7 @@ SAME_LOAD = 0.002
 CLOSE = 0.05
 """Tested loads within this relative distance of the capacity are omitted from the table of the load curve."""
 NEAR = 1.1
-"""Loads at which only some runs recover are reported up to this multiple of the capacity."""
+"""Loads at which some runs do not recover are reported up to this multiple of the capacity."""
 HALF = 0.5
 """Utilization of the busiest resource below which a missed objective is attributed to something other than capacity."""
 
@@ -122,13 +122,16 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
             f"±{100.0 * capacity.load.half_width / capacity.load.value:.0f} %; longer runs (run.duration) narrow it."
         )
     for point in capacity.curve:
-        if point.fates and capacity.at.load <= point.load <= NEAR * capacity.load.value:
-            worse, better = point.fates[0].groups
-            yield (
-                f"Stay well below: at {_load_text(capacity, point.load)}, "
-                f"{worse.count} of {worse.count + better.count} runs {point.fates[0].happened}."
-            )
+        if (point.fates or point.has_collapsed) and capacity.at.load <= point.load <= NEAR * capacity.load.value:
+            yield f"Stay well below: at {_load_text(capacity, point.load)}, {_bad_runs_text(point)}."
             return
+
+
+def _bad_runs_text(point: LoadPoint) -> str:
+    if not point.fates:  # the first run collapsed
+        return point.instability
+    worse, better = point.fates[0].groups
+    return f"{worse.count} of {worse.count + better.count} runs {point.fates[0].happened}"
 
 
 def _capacity_text(capacity: Capacity) -> str:
