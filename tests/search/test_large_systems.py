@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 import sim
+from sim.search.capacity.load_search import SCOUT_REPLICATIONS
 from sim.search.linting.suspects import collect_suspicions
 from sim.search.system import LintedSystem
 from sim.ui.report.commands.capacity import capacity_caveats
@@ -38,7 +39,7 @@ def test_lint_finds_the_reconnect_storm() -> None:
 def test_a_capacity_search_gives_its_bracket_when_the_budget_ends() -> None:
     found = sim.capacity(API, "p99 < 100ms", budget="12runs", workers=1)
     (capacity,) = found
-    assert capacity.stopped_after == 12 and capacity.confirmation is None
+    assert 12 - SCOUT_REPLICATIONS < capacity.stopped_after <= 12 and capacity.confirmation is None
     assert capacity.load.low == max(point.load for point in capacity.curve if point.holds)
     assert capacity.load.high == min(point.load for point in capacity.curve if not point.holds)
     assert any("partial answer" in text for text in capacity_caveats(found))

@@ -38,7 +38,7 @@ def test_the_first_line_is_the_answer(folder: Path) -> None:
     result = dsim("shop.yaml", "p99 < 100ms", "--out", "kept", "--replications", "3", "--set", "run.duration=10s")
     assert result.exit_code == 0, result.stderr
     text = " ".join(result.stdout.split())
-    first = r"large carries \d+/s \(.*?\) with p99 < 100ms; busiest: workers of api at \d+ % "
+    first = r"large carries \d+/s \(.*?\) with p99 < 100ms; busiest: (workers|CPU) of api at \d+ % "  # they are equal
     assert re.match(first + r"small carries \d+/s \(.*?\), \d+ % less; busiest: ", text)
     assert sorted(path.name for path in (folder / "kept").iterdir()) == ["capacity.csv", "capacity.png"]
 
