@@ -84,8 +84,7 @@ def _estimate_long_runs(results: Results, lines: Sequence[tuple[Claim, str]], co
     claimed = {name for claim, variant in lines if is_about_long_run(claim) for name in (variant, claim.of)}
     if needed := [name for name in results.variants if name in claimed and estimates.is_needed(name, results.of(name))]:
         with context() as (progress, workers):
-            for name in needed:
-                estimates.of(name, results.of(name), progress, workers)
+            estimates.estimate({name: results.of(name) for name in needed}, progress, workers)
     return time.perf_counter() - started_s
 
 

@@ -6,6 +6,7 @@ This is a view of the study in `sim.experiment.long_run`, whose strata it groups
 import math
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -20,8 +21,10 @@ from sim.experiment.long_run.segments import AROUND
 from sim.experiment.long_run.study import Study
 from sim.experiment.long_run.subjects import BAD, OFFERED
 from sim.experiment.long_run.summary import summarize
+from sim.experiment.running.side_by_side import Runner, run_side_by_side
 from sim.experiment.states import FailureState, States
 from sim.experiment.storage.tables import estimate_columns, make_data_frame
+from sim.model import Model
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -71,7 +74,11 @@ def simulate_requests(states: States, *, replications: int | None = None) -> Wei
     if replications is not None and replications < 2:
         raise DsimError(f"replications: got {replications}; must be at least 2, so that there are intervals")
     model = replace(states.model, run=replace(states.model.run, seed=states.seed))
-    study = Study(model, least_samples=replications or 1)
+    return run_side_by_side(partial(_weighted_states, states, replications or 1), [model])[0]
+
+
+def _weighted_states(states: States, least_samples: int, model: Model, runner: Runner) -> WeightedStates:
+    study = Study(model, runner, least_samples=least_samples)
     long_run = summarize(study)
     total = {one.name: long_run.estimate_of("availability", one.name) or NO_REQUESTS for one in model.sources}
 

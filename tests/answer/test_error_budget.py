@@ -12,8 +12,9 @@ import sim
 from sim.answer.findings.remarks import remarks_on
 from sim.answer.judgements.outcome import has_harm_in_runs, outcome_sentence
 from sim.core.statistics import Estimate
-from sim.experiment.long_run import estimates, summary
+from sim.experiment.long_run import estimates
 from sim.experiment.long_run.estimates import LongRuns
+from sim.experiment.running import side_by_side
 from sim.experiment.selection.budgets import objective_status
 from sim.scenario import load_text
 from sim.ui.cli import app
@@ -161,7 +162,7 @@ def test_without_the_long_run_the_alert_stays() -> None:
 
 
 def test_explaining_runs_does_not_estimate_the_long_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(estimates, "long_run_of_model", lambda *given: pytest.fail("it was estimated"))
+    monkeypatch.setattr(estimates, "long_runs_of_models", lambda *given: pytest.fail("it was estimated"))
     results = run(SINGLE)
     assert remarks_on(results, "baseline").alerts == ()
     assert str(results.select()) and str(results.select().breakdown(replay=True)) and str(sim.why(results))
@@ -179,11 +180,11 @@ def test_the_command_estimates_with_its_workers_before_it_saves(
 ) -> None:
     given: list[Any] = []
 
-    def interrupted(model: object, workers: object, progress: Any) -> None:
+    def interrupted(study: object, models: object, workers: object, progress: Any) -> None:
         given.append(workers)
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(summary, "estimate_long_run", interrupted)
+    monkeypatch.setattr(side_by_side, "run_side_by_side", interrupted)
     (tmp_path / "single.yaml").write_text(SINGLE.replace("4h", "5h"), "utf-8")
     arguments = ["run", str(tmp_path / "single.yaml"), "--workers", "1", "--out", str(tmp_path / "out")]
     assert CachingRunner().invoke(app, arguments).exit_code == 130

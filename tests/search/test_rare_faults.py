@@ -8,7 +8,6 @@ import json
 import math
 import re
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +20,7 @@ from sim.experiment.checking import check_scenario
 from sim.experiment.long_run import estimates, summary
 from sim.experiment.long_run.budget import LongRun
 from sim.experiment.running.budget import Budget
+from sim.experiment.running.side_by_side import Runner
 from sim.model import Model
 from sim.search.budget import LONG_RUN_COST, BudgetSpentError, RunBudget
 from sim.ui.cli import app
@@ -73,12 +73,12 @@ def long_runs(monkeypatch: pytest.MonkeyPatch) -> list[Model]:
     models: list[Model] = []
     estimate = summary.estimate_long_run
 
-    def counted(model: Model, workers: Any, progress: Callable[[str], None]) -> LongRun:
+    def counted(model: Model, runner: Runner) -> LongRun:
         models.append(model)
         if known := [long_run for other, long_run in _known if (other, other._claims) == (model, model._claims)]:
-            progress("long run of baseline")
+            runner.report("long run of baseline")
             return known[0]
-        _known.append((model, estimate(model, 1, progress)))
+        _known.append((model, estimate(model, runner)))
         return _known[-1][1]
 
     monkeypatch.setattr(summary, "estimate_long_run", counted)
@@ -222,9 +222,9 @@ def test_the_end_of_the_wall_time_stops_a_long_run() -> None:
 def test_the_wall_time_stops_the_first_long_run_of_a_capacity_search(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def slow(model: Model, workers: Any, progress: Callable[[str], None]) -> None:
+    def slow(model: Model, runner: Runner) -> None:
         for _ in range(200):
-            progress("long run of baseline")
+            runner.report("long run of baseline")
             time.sleep(0.05)
         pytest.fail("the long run was not stopped")
 

@@ -29,22 +29,26 @@ class LongRuns:
     code: object = None
     """The version of the user's code with which the runs were simulated."""
 
-    def of(
+    def of(self, variant: str, runs: Sequence[Run]) -> LongRun | None:
+        """Return a variant's estimate, or None if its runs see enough of its faults or its model is unknown."""
+        self.estimate({variant: runs})
+        return self.known.get(variant)
+
+    def estimate(
         self,
-        variant: str,
-        runs: Sequence[Run],
+        runs: Mapping[str, Sequence[Run]],
         progress: Callable[[str], None] = lambda text: None,
         workers: Workers = None,
-    ) -> LongRun | None:
-        """Return a variant's estimate, or None if its runs see enough of its faults or its model is unknown.
+    ) -> None:
+        """Simulate the missing estimates of these variants side by side.
 
         Raises: DsimError if the user's code has changed since the runs.
         """
-        if variant not in self.known and self.is_needed(variant, runs):
+        if missing := [name for name in runs if name not in self.known and self.is_needed(name, runs[name])]:
             if self.code not in (None, code_version(list(self.models.values()))):
                 raise DsimError("availability: the Python code of this scenario has changed; run the scenario again")
-            self.known[variant] = long_run_of_model(self.models[variant], workers or self.workers, progress)
-        return self.known.get(variant)
+            found = long_runs_of_models([self.models[name] for name in missing], workers or self.workers, progress)
+            self.known.update(zip(missing, found, strict=True))
 
     def is_needed(self, variant: str, runs: Sequence[Run]) -> bool:
         """Return whether a variant has an estimate, or would get one. This simulates no requests."""
@@ -65,13 +69,24 @@ def long_run_of_model(
     model: Model, workers: Workers = None, progress: Callable[[str], None] = lambda text: None
 ) -> LongRun:
     """Return the error budgets of a model, whether or not its runs would need them."""
-    from sim.experiment.long_run.summary import estimate_long_run
+    return long_runs_of_models([model], workers, progress)[0]
 
-    if code_digest() is None or code_used_by([model]):
-        return estimate_long_run(model, workers, progress)
-    key = model_digest(replace(model, run=replace(model.run, spans=(), record="none"))), questions_of(model)
-    if key not in _remembered:
-        if len(_remembered) >= MOST_REMEMBERED:
-            del _remembered[next(iter(_remembered))]
-        _remembered[key] = estimate_long_run(model, workers, progress)
-    return _remembered[key]
+
+def long_runs_of_models(models: Sequence[Model], workers: Workers, progress: Callable[[str], None]) -> list[LongRun]:
+    """Return the error budgets of several models. Equal models are estimated once."""
+    from sim.experiment.long_run.summary import estimate_long_run
+    from sim.experiment.running.side_by_side import run_side_by_side
+
+    if code_digest() is None or code_used_by(models):
+        return run_side_by_side(estimate_long_run, models, workers, progress)
+    keys = [
+        (model_digest(replace(model, run=replace(model.run, spans=(), record="none"))), questions_of(model))
+        for model in models
+    ]
+    if missing := {key: model for key, model in zip(keys, models, strict=True) if key not in _remembered}:
+        found = run_side_by_side(estimate_long_run, list(missing.values()), workers, progress)
+        _remembered.update(zip(missing, found, strict=True))
+    long_runs = [_remembered[key] for key in keys]
+    for key in list(_remembered)[:-MOST_REMEMBERED]:
+        del _remembered[key]
+    return long_runs

@@ -13,7 +13,7 @@ from sim.experiment.long_run.moves import Moves
 from sim.experiment.long_run.planned_work import Change, is_normal_state
 from sim.experiment.long_run.reaction import RUN_UP_S, Reaction
 from sim.experiment.long_run.segments import Lengths, Segments
-from sim.experiment.long_run.timeline import Spans, Timeline, Track, most_exposed_first
+from sim.experiment.long_run.timeline import Roles, Spans, Timeline, Track
 from sim.model import Fault, Model, Once
 
 GOLDEN_RATIO = (math.sqrt(5.0) - 1.0) / 2.0
@@ -56,7 +56,7 @@ class Excerpts:
         self.warmup_s, self._reaction = reaction.warmup_s, reaction
         normal = self._kept(fault for fault in model.faults if is_normal_state(fault, model))
         self._healthy = replace(without_disturbances(model), faults=tuple(normal), chaos=None)
-        self.preferred_leaders = most_exposed_first(model)
+        self.preferred_leaders = Roles(model).preferred_leaders
 
     def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
         """Yield the faults that belong to the normal state, fitted into the warm-up of an excerpt."""

@@ -100,7 +100,7 @@ class FollowUp:
     periods: PeriodCounts
 
     def _run(self, excerpt: Excerpt) -> PeriodCounts:
-        return PeriodCounts.of(self.plan, excerpt, *self.simulate([excerpt.model]))
+        return PeriodCounts.of(self.plan, excerpt, self.simulate(excerpt.model))
 
     def unsettled(self) -> tuple[np.ndarray, np.ndarray]:
         """Return `Sample.drift` and `waiting`."""

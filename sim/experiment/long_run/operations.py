@@ -1,7 +1,7 @@
 """Measure how long rare jobs, rollouts and node drains take, so that they can be put on the timeline."""
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
 
 import numpy as np
@@ -19,7 +19,7 @@ FIRST_TRIAL_S, LONGER_TRIAL, OPERATION_MARGIN = 200.0, 4.0, 1.2
 LONGEST_OPERATION_S = 86400.0
 """An operation that has not ended after this time, or after the scenario's own run, is taken to be stuck."""
 
-Simulate = Callable[[Sequence[Model]], list[Run]]
+Simulate = Callable[[Model], Run]
 
 
 def slowest_s(run: Run, kind: str = "source", name: str | None = None) -> float:
@@ -39,7 +39,7 @@ def job_track(name: str, excerpts: Excerpts, simulate: Simulate) -> Track:
     sending_s = float(curve.times_s[1] - curve.times_s[0])
     starts_s = curve.rounds_s - 1.0
     trial = excerpts.window(NO_TIMELINE, float(starts_s[0]), sending_s + PILOT_S, JOB_DRAIN_S, 0)
-    (run,) = simulate([trial.model])
+    run = simulate(trial.model)
     length_s = min(2.0 + sending_s + JOB_MARGIN * slowest_s(run, run.all_work, name), curve.cycle_s / 2.0)
     return Track(job_kind(name), None, merged_spans(starts_s, starts_s + length_s), curve.cycle_s)
 
@@ -53,7 +53,7 @@ def measured_track(track: Track, excerpts: Excerpts, affordable_s: float, simula
     alone, trial_s = Timeline([track], [track.pattern_s]), FIRST_TRIAL_S
     while True:
         excerpt = excerpts.window(alone, at_s, min(trial_s, longest_s), 0.0, 0)
-        (run,) = simulate([excerpt.model])
+        run = simulate(excerpt.model)
         ends_s = {name: end_s for name, _, end_s in run.faults}
         taken_s = max(ends_s.get(name, math.inf) for name in names) - excerpts.warmup_s
         if math.isfinite(taken_s) or trial_s >= longest_s or run.stopped:

@@ -117,7 +117,7 @@ def make_plan(model: Model, simulate: Simulate, moves: Moves | None = None) -> P
     excerpts = Excerpts(model, loads, background, reaction, moves)
 
     pilot = excerpts.window(NO_TIMELINE, peak_s(loads), PILOT_S, 0.0, 0)
-    (run,) = simulate([pilot.model])
+    run = simulate(pilot.model)
     load_s = excerpts.load_between(pilot, np.array([run.warmup_s]), np.array([max(run.end_s, run.warmup_s)]))[0]
     subjects = Subjects(model, run, loads, load_s)
     work_per_s, control_work_per_s = _work_per_s(run, excerpts, simulate)
@@ -150,7 +150,7 @@ def _work_per_s(pilot: Run, excerpts: Excerpts, simulate: Simulate) -> tuple[flo
     """Return the work of a second at the peak load, and that of the control plane in it."""
     if (work := max(run_work(pilot), 1.0)) < PILOT_WORK / 10.0 and pilot.stopped is None:
         longer = excerpts.window(NO_TIMELINE, peak_s(excerpts.loads), PILOT_S * PILOT_WORK / work, 0.0, 0)
-        (pilot,) = simulate([longer.model])
+        pilot = simulate(longer.model)
     length_s, work = max(pilot.end_s, 1.0), max(run_work(pilot), 1.0)
     faults_per_s = EPISODE_WORK * sum(track.rate_per_s for track in excerpts.background)
     return work / length_s + faults_per_s, (work - pilot.events) / length_s + faults_per_s

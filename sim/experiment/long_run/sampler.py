@@ -1,6 +1,6 @@
 """Simulate excerpts of the timeline, and add what they measure to the strata."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 
 import numpy as np
 
@@ -10,6 +10,7 @@ from sim.experiment.long_run.counts import PeriodCounts
 from sim.experiment.long_run.excerpts import Excerpt
 from sim.experiment.long_run.follow_ups import FollowUp, SegmentExcerpt
 from sim.experiment.long_run.operations import Simulate, job_kind
+from sim.experiment.long_run.pipeline import Job
 from sim.experiment.long_run.plan import Plan
 from sim.experiment.long_run.quiet_classes import QuietClass, quiet_class
 from sim.experiment.long_run.segments import AROUND, CHANGE, PARTS, STEADY, Segmenter, Segments
@@ -43,7 +44,7 @@ class Sampler:
         self.window_s = min(plan.window_s(rate_per_s), strata.length_s)
         starts_s = first_s + np.linspace(0.0, strata.length_s - self.window_s, WINDOW_STARTS).round()
         self.window_starts_s = starts_s[np.argsort(plan.loads.level(starts_s, self.window_s), kind="stable")]
-        self._windows = 0
+        self._windows = self._pending_windows = 0
 
     def _tracks_around(self, stratum: Stratum) -> list[Track]:
         """Return the tracks that are active in a stratum's first segment, or just before it."""
@@ -51,25 +52,34 @@ class Sampler:
         times_s = (time_s for start_s in starts_s for time_s in (start_s, np.nextafter(start_s, -np.inf)))
         return [track for time_s in times_s for track in self.timeline.active_at(time_s)]
 
-    def sample(self, chosen: Sequence[Stratum], subjects: Sequence[int | None] = ()) -> None:
-        """Simulate one more excerpt for each stratum, for the sake of these subjects. Raises: PhaseTooShortError."""
-        jobs = list(map(self.job, chosen, subjects or [None] * len(chosen), strict=True))
-        for (excerpt, read), run in zip(jobs, self._simulate([excerpt.model for excerpt, _ in jobs]), strict=True):
-            read(PeriodCounts.of(self.plan, excerpt, run))
+    def job(self, stratum: Stratum, subject: int | None = None) -> Job:
+        """Return a stratum's next excerpt, for the sake of a subject. Reading it may raise PhaseTooShortError."""
+        excerpt, read = self._next_excerpt(stratum, subject)
+        return Job(excerpt.model, lambda run: read(PeriodCounts.of(self.plan, excerpt, run)))
 
-    def job(self, stratum: Stratum, subject: int | None) -> tuple[Excerpt, Reader]:
+    def pending(self, stratum: Stratum) -> int:
+        """Return the number of excerpts in flight that may give a stratum a sample."""
+        return stratum.pending + (self._pending_windows if stratum.is_in_windows else 0)
+
+    def can_start(self, stratum: Stratum) -> bool:
+        """Return whether a stratum may get another excerpt in flight. Its first decides where the next ones are taken,
+        and each of the first few may narrow its interval so much that it needs no more."""
+        known = self._windows - self._pending_windows if stratum.is_in_windows else len(stratum.samples)
+        return self.pending(stratum) < max(known // 2, 1)
+
+    def _next_excerpt(self, stratum: Stratum, subject: int | None) -> tuple[Excerpt, Reader]:
         quiet = quiet_class(self.plan, subject) if subject is not None and self._windows else None
         if quiet and quiet.has_rounds and self._is_calm_round(stratum, quiet) and stratum.samples:
             return self._rounds(stratum, quiet)
         is_harmful = any(sample.counts[..., BAD].any() for sample in stratum.samples)
         if stratum.kind == "routine" and not stratum.is_frequent and (is_harmful or self._is_missed(stratum)):
             stratum.kind, stratum.samples = "short", []
-        if stratum.kind in ("short", "long"):
+        if not stratum.is_in_windows:
             return self._segment(stratum)
         return self._window(None if quiet and quiet.has_rounds else quiet)
 
     def _is_missed(self, stratum: Stratum) -> bool:
-        return not stratum.samples and self._windows > FEW_WINDOWS
+        return not stratum.samples and self._windows - self._pending_windows > FEW_WINDOWS
 
     def _is_calm_round(self, stratum: Stratum, job: QuietClass) -> bool:
         """Return whether a stratum has the rounds of a rare job that meet nothing else."""
@@ -86,6 +96,7 @@ class Sampler:
         """
         number, lengths = self._windows, self.plan.lengths
         self._windows += 1
+        self._pending_windows += 1
         position = position_of(number)
         start_s = float(self.window_starts_s[int(position * WINDOW_STARTS)])
         timeline = self.timeline.only(self._routine_kinds if number else ())
@@ -96,6 +107,7 @@ class Sampler:
         numbers = self.strata.numbers_of(segments)
 
         def read(periods: PeriodCounts) -> None:
+            self._pending_windows -= 1
             periods, groups = quiet.only(periods) if quiet else periods, np.full(len(periods.middles_s), CHANGE)
             for part, starts_s, ends_s in pieces:
                 rows = periods.within(starts_s, ends_s)
@@ -104,7 +116,7 @@ class Sampler:
             counts, load = periods.totals(groups, len(self.strata.all) * len(PARTS))
             for index, stratum in enumerate(self.strata.all):
                 parts = range(index * len(PARTS), (index + 1) * len(PARTS))
-                if stratum.kind in ("calm", "routine") and (load[parts].any() or index == 0):
+                if stratum.is_in_windows and (load[parts].any() or index == 0):
                     measured = counts[parts], load[parts], periods.latencies.regrouped(groups, parts)
                     stratum.samples.append(
                         Sample(position, np.ones(len(PARTS)), *measured, *self.cause(stratum.members))
@@ -115,10 +127,12 @@ class Sampler:
 
     def _rounds(self, stratum: Stratum, job: QuietClass) -> tuple[Excerpt, Reader]:
         """Return a window with many rounds of a rare job, and without any fault."""
-        plan, number, first = self.plan, len(stratum.samples), stratum.samples[0]
+        plan, number, first = self.plan, stratum.next_number, stratum.samples[0]
+        stratum.pending += 1
         excerpt = plan.excerpts.window(NO_TIMELINE, 0.0, plan.window_s(), plan.lengths.drain_s, number)
 
         def read(periods: PeriodCounts) -> None:
+            stratum.pending -= 1
             periods, groups = job.only(periods), np.full(len(periods.middles_s), CHANGE)
             counts, _ = periods.totals(groups, len(PARTS))
             measured = counts, counts[..., OFFERED], periods.latencies.regrouped(groups, PARTS)
@@ -144,10 +158,12 @@ class Sampler:
     # Segments
 
     def _segment(self, stratum: Stratum) -> tuple[Excerpt, Reader]:
-        plan, choice, number = self.plan, stratum.choose(self.plan), len(stratum.samples)
+        plan, choice, number = self.plan, stratum.choose(self.plan), stratum.next_number
+        stratum.pending += 1
         planned = SegmentExcerpt.of(plan, self.timeline, choice, number)
 
         def read(periods: PeriodCounts) -> None:
+            stratum.pending -= 1
             weights = np.full(len(PARTS), planned.excerpt.weight / choice.size)
             weights[STEADY] *= 1.0 + planned.excerpt.skipped_s / plan.lengths.steady_s
             counts, load = planned.totals(periods)

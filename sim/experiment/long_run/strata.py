@@ -80,6 +80,8 @@ class Stratum:
     count: int = 0
     total_s: float = 0.0
     samples: list[Sample] = field(default_factory=list)
+    pending: int = 0
+    """The number of its own excerpts that are in flight."""
     growth: float | None = None
     """The harm after a segment of the mean length, relative to that after a shortened one; None if it is unknown."""
     is_strained: bool = False
@@ -100,8 +102,17 @@ class Stratum:
         kept = segments[:: len(segments) // MOST_MEMBERS + 1]
         if self.members is None:
             self.members = kept
-        elif len(self.members) < ENOUGH_MEMBERS and not self.samples:
+        elif len(self.members) < ENOUGH_MEMBERS and not self.next_number:
             self.members = Segments.joined([self.members, kept])
+
+    @property
+    def next_number(self) -> int:
+        """The number of its next sample, counted from 0."""
+        return len(self.samples) + self.pending
+
+    @property
+    def is_in_windows(self) -> bool:
+        return self.kind in ("calm", "routine")
 
     @property
     def state(self) -> int:
@@ -121,8 +132,8 @@ class Stratum:
         order = np.lexsort([members.length_s, -members.identity.astype(np.int64), level, members.active])
         sizes = (members.length_s + members.length_s.mean())[order]
         # The most severe segment of a pool says little about the others, and would bias the estimate.
-        position = position_of(len(self.samples) + self.is_pool)
-        if self.is_strained and len(self.samples) < STRAINED_SAMPLES:
+        position = position_of(self.next_number + self.is_pool)
+        if self.is_strained and self.next_number < STRAINED_SAMPLES:
             position = 1.0 - STRAINED_RANGE * position
         rank = int(sizes.cumsum().searchsorted(position * sizes.sum()))
         return Choice(position, members[order[rank : rank + 1]], float(sizes[rank]), float(load_at_s[order[rank]]))

@@ -17,10 +17,10 @@ from sim.experiment.long_run.moves import Moves
 from sim.experiment.long_run.periods import Periods
 from sim.experiment.long_run.planned_work import schedule_cycle_s
 from sim.experiment.long_run.questions import questions_of
-from sim.experiment.long_run.study import Progress, Study
+from sim.experiment.long_run.study import Study
 from sim.experiment.long_run.subjects import BAD, OFFERED
 from sim.experiment.long_run.timeline import with_independent_faults
-from sim.experiment.running.jobs import Workers
+from sim.experiment.running.side_by_side import Runner
 from sim.model import Model, Once
 
 NOTABLE_DOUBT = 0.25
@@ -31,20 +31,19 @@ MOVED = "instances that a fault moves to other nodes stay there; the estimate as
 
 def estimate_long_run(
     model: Model,
-    workers: Workers = None,
-    progress: Progress = lambda text: None,
+    runner: Runner | None = None,
     span_s: tuple[float, float] | None = None,
 ) -> LongRun:
     """Return the error budgets of a model. The result depends only on the model, its claims and its seed.
 
     `span_s` limits it to that part of the timeline of the first replication.
     """
-    study = Study(model, workers, progress, span_s=span_s)
+    study = Study(model, runner, span_s=span_s)
     found = summarize(study)
     if (moves := Moves(model)).occur_on(study.timeline):
-        found = _widened(found, summarize(Study(model, workers, progress, span_s=span_s, moves=moves)), model)
+        found = _widened(found, summarize(Study(model, runner, span_s=span_s, moves=moves)), model)
     independent = with_independent_faults(model)
-    return replace(found, independent=summarize(Study(independent, workers, progress))) if independent else found
+    return replace(found, independent=summarize(Study(independent, runner))) if independent else found
 
 
 def summarize(study: Study) -> LongRun:
@@ -80,7 +79,7 @@ def summarize(study: Study) -> LongRun:
     }
     has_single_work = any(track.fault and type(track.fault.when) is Once for track in study.plan.tracks)
     is_shortened = any(stratum.kind == "long" and stratum.samples for stratum in study.strata.all)
-    effort = study.strata.length_s, study.simulations, study.plan.lengths.hold_s if is_shortened else 0.0
+    effort = study.strata.length_s, study.pipeline.simulations, study.plan.lengths.hold_s if is_shortened else 0.0
     return LongRun(budgets, *effort, None, answers, schedule_cycle_s(study.model) if has_single_work else None)
 
 

@@ -3,7 +3,7 @@
 import math
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 
@@ -12,13 +12,15 @@ import numpy as np
 from sim.core.spans import merged_spans
 from sim.engine.lifecycle.episodes import episodes_until
 from sim.experiment.long_run.planned_work import is_normal_state, schedule_cycle_s, schedule_start_s
-from sim.model import Fault, Model, Once, Recorded, Recurring, Renewal
+from sim.model import Fault, Model, Node, Once, Recorded, Recurring, Renewal, Service
+from sim.model.services import ReplicatedLog
 from sim.systems.failures.common_cause import split_common_cause
 
 Spans = np.ndarray
 """Time ranges [start, end) in seconds, in order and without overlaps; shape (occurrences, 2)."""
 MOST_DISTINCT_MEMBERS = 9
-"""The members of a registry or store have different roles. In a larger one, they are taken to be interchangeable."""
+"""Members without a common leader own different shards or partitions. If there are more, they are taken to be
+interchangeable."""
 MOST_REPEATED_EPISODES = 200_000
 """Records and schedules are not repeated to fill a common cycle if the timeline would then have more occurrences."""
 MOST_PERIODS = 1000
@@ -93,16 +95,49 @@ class Roles:
         nodes = {node.name: node for node in model.nodes}
         client_zones = {source.zone for source in model.sources}
         members = {name for directory in model.directories for name in directory.members}
-        self.of_instance: dict[str, str] = {}
         self._on_node: dict[str, list[str]] = {}
+        self.of_instance = {one.name: service.name for service in model.services for one in service.instances}
+        """Each instance's role and place. It is only the service until the leaders are known."""
+        for instance in (one for service in model.services for one in service.instances):
+            self._on_node.setdefault(instance.node, []).append(instance.name)
+        self.preferred_leaders = self._most_exposed_first(model)
+        """All instances, in the order in which they win the elections at the start of a fault's excerpt."""
         for service in model.services:
-            is_small = len(service.instances) <= MOST_DISTINCT_MEMBERS
-            for instance in service.instances:
+            roles = self._roles_in(service, members, nodes)
+            for instance, role in zip(service.instances, roles, strict=True):
                 node = nodes[instance.node]
-                has_own_role = is_small and (instance.name in members or service.replicas or service.log)
                 place = node.region, node.zone in client_zones, node.cores, node.speed, instance.cores
-                self.of_instance[instance.name] = f"{instance.name if has_own_role else service.name} {place}"
-                self._on_node.setdefault(instance.node, []).append(instance.name)
+                self.of_instance[instance.name] = f"{role} {place}"
+
+    def _most_exposed_first(self, model: Model) -> tuple[str, ...]:
+        """Return all instances, ordered by how often faults name them or their nodes. Ties keep the model's order."""
+        rates_per_s = defaultdict[str, float](float)
+        for track in fault_tracks(model, self):
+            assert track.fault is not None
+            for name in self.hit_by(track.fault):
+                rates_per_s[name] += track.rate_per_s
+        return tuple(sorted(self.of_instance, key=lambda name: -rates_per_s[name]))
+
+    def _roles_in(self, service: Service, members: set[str], nodes: Mapping[str, Node]) -> list[str]:
+        """Return the role of each instance of a service. `members` are those of all registries and stores."""
+        names = [instance.name for instance in service.instances]
+        if (leader := self._leader_of(service)) is not None:
+            zones = [nodes[instance.node].zone for instance in service.instances]
+            leaders_zone = zones[names.index(leader)]
+            return [
+                name if name == leader else f"{service.name} follower, in its leader's zone: {zone == leaders_zone}"
+                for name, zone in zip(names, zones, strict=True)
+            ]
+        is_small = len(names) <= MOST_DISTINCT_MEMBERS
+        has_shares = service.replicas or service.log
+        return [name if is_small and (name in members or has_shares) else service.name for name in names]
+
+    def _leader_of(self, service: Service) -> str | None:
+        """Return the first leader of a service whose other instances all follow that one, and differ only by name."""
+        if isinstance(service.log, ReplicatedLog):
+            return min(service.initial_leaders, key=self.preferred_leaders.index)
+        has_one_primary = service.replicas > 0 and service.replicas == len(service.instances) - 1
+        return service.instances[0].name if has_one_primary or (service.log and service.log.has_primary) else None
 
     def taken_down_by(self, fault: Fault) -> frozenset[str]:
         """Return the instances that cannot serve requests while the fault is active."""
@@ -123,16 +158,6 @@ class Roles:
     def _instances(self, nodes: Iterable[str], instances: Iterable[str]) -> list[str]:
         hosted = (name for node in nodes for name in self._on_node.get(node, ()))
         return [*hosted, *(name for name in instances if name in self.of_instance)]
-
-
-def most_exposed_first(model: Model) -> tuple[str, ...]:
-    """Return all instances, ordered by how often faults name them or their nodes. Ties keep the model's order."""
-    roles, rates_per_s = Roles(model), defaultdict[str, float](float)
-    for track in fault_tracks(model, roles):
-        assert track.fault is not None
-        for name in roles.hit_by(track.fault):
-            rates_per_s[name] += track.rate_per_s
-    return tuple(sorted(roles.of_instance, key=lambda name: -rates_per_s[name]))
 
 
 def fault_tracks(model: Model, roles: Roles) -> list[Track]:

@@ -5,18 +5,19 @@ timers have expired, with few requests in between if that is costly. Only a chan
 other excerpts. Until a stratum is tested, the items that the timers could affect may be good or bad.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from itertools import compress, pairwise
 from typing import NamedTuple
 
 import numpy as np
 
+from sim.engine.observed.run import Run
 from sim.experiment.long_run.counts import PeriodCounts
 from sim.experiment.long_run.excerpts import Excerpt
 from sim.experiment.long_run.follow_ups import DEVIATIONS, LONG_EXCERPT_WORK, PhaseTooShortError
 from sim.experiment.long_run.load import can_be_thinned
-from sim.experiment.long_run.operations import Simulate
+from sim.experiment.long_run.pipeline import Job
 from sim.experiment.long_run.plan import MOST_WORK, Plan, peak_s
 from sim.experiment.long_run.reaction import RUN_UP_S
 from sim.experiment.long_run.segments import Segments
@@ -46,11 +47,28 @@ class Schedule(NamedTuple):
     """The share of the load that is sent while it is thinned."""
 
 
+class HeldOutage(NamedTuple):
+    """A test's simulated excerpt, which counts between the times `edges_s` of its outage."""
+
+    plan: Plan
+    schedule: Schedule
+    edges_s: np.ndarray
+    excerpt: Excerpt
+    periods: PeriodCounts
+
+    def has_full_load_for(self, plan: Plan, length_s: float) -> bool:
+        """Return whether it can stand for a test of this plan and length that is not thinned."""
+        return self.plan is plan and self.schedule.share == 1.0 and self.schedule.length_s >= length_s
+
+
 class TimerTests:
     """The tests of one study. A test serves all strata with the same faults, also under a later plan."""
 
-    def __init__(self, simulate: Simulate) -> None:
-        self._simulate = simulate
+    def __init__(self) -> None:
+        self.held: dict[int, HeldOutage] = {}
+        """The latest test of each state. It is read again for other strata, and for overload, if it is long enough."""
+        self._timers: dict[int, set[Timer]] = {}
+        """The timers for which that test was planned."""
         self._changes: dict[tuple[int, bool], np.ndarray | None] = {}
 
     def update(self, plan: Plan, timeline: Timeline, strata: Sequence[Stratum]) -> None:
@@ -64,16 +82,35 @@ class TimerTests:
             stratum.is_tested = _key(stratum) in self._changes
             stratum.timer_change = self._changes.get(_key(stratum))
 
-    def test(self, plan: Plan, timeline: Timeline, stratum: Stratum) -> None:
-        """Test a stratum if that is affordable. Raises: PhaseTooShortError if a timer matters and can be outlasted."""
+    def job(self, plan: Plan, timeline: Timeline, stratum: Stratum, least_s: float) -> Job | None:
+        """Return a stratum's test, or None if that is too costly, or an earlier one has answered it.
+
+        A test that is not thinned lasts for at least `least_s`.
+        Raises: PhaseTooShortError, here or when the job is read, if a timer matters and can be outlasted.
+        """
         assert stratum.members is not None
-        self._changes[_key(stratum)] = None
         timers, oldest_s = _open_timers(plan, stratum), _oldest_s(stratum.members)
         if (schedule := _schedule(plan, stratum, timers, oldest_s)) is None:
-            return
+            self._changes[_key(stratum)] = None
+            return None
+        known = self.held.get(stratum.state)
+        if known and known.has_full_load_for(plan, schedule.length_s) and self._timers[stratum.state] >= set(timers):
+            self._judge(stratum, timers, oldest_s, known)
+            return None
+        if not schedule.thinned_s[1]:
+            schedule = schedule._replace(length_s=max(schedule.length_s, least_s))
+
+        def read(held: HeldOutage) -> None:
+            self.held[stratum.state], self._timers[stratum.state] = held, set(timers)
+            self._judge(stratum, timers, oldest_s, held)
+
         edges_s = _edges_s(plan, schedule, min(timers[0].length_s, oldest_s))
-        excerpt = held_outage(plan, outages_of(stratum.members, timeline), schedule, edges_s)
-        periods = PeriodCounts.of(plan, excerpt, *self._simulate([excerpt.model]))
+        return held_outage_job(plan, timeline, stratum, schedule, edges_s, read)
+
+    def _judge(self, stratum: Stratum, timers: Sequence[Timer], oldest_s: float, held: HeldOutage) -> None:
+        """Note how the timers change a stratum's harm, or ask for longer excerpts."""
+        plan, schedule, edges_s, excerpt, periods = held
+        self._changes[_key(stratum)] = None
         counts = np.array([periods.between(*ends_s) for ends_s in pairwise(excerpt.onset_s + edges_s)])
         counts *= _is_comparable(plan, schedule, edges_s, counts)[..., None]
         if counts[:, 0, OFFERED].sum() < LEAST_ITEMS:
@@ -173,20 +210,41 @@ def _schedule(plan: Plan, stratum: Stratum, timers: Sequence[Timer], oldest_s: f
     return Schedule(0.0, end_s + last_s, (lengths.hold_s, end_s), share) if is_affordable else None
 
 
-def _edges_s(plan: Plan, schedule: Schedule, shortest_s: float) -> np.ndarray:
-    """Return the edges of the bins in which a test counts. Requests near its end could be saved by the repair."""
+def last_phase_s(plan: Plan, schedule: Schedule) -> np.ndarray:
+    """Return the start and the end of the time that shows the final state of a held outage. Later requests could be
+    saved by the repair."""
     end_s = schedule.length_s - plan.lengths.patience_s
-    marks_s = [0.0, *schedule.thinned_s, end_s - plan.lengths.steady_s]
+    return np.array([end_s - plan.lengths.steady_s / 2.0, end_s])
+
+
+def _edges_s(plan: Plan, schedule: Schedule, shortest_s: float) -> np.ndarray:
+    """Return the edges of the bins in which a test counts."""
+    last_s, end_s = last_phase_s(plan, schedule)
+    marks_s = [0.0, *schedule.thinned_s, end_s - plan.lengths.steady_s, last_s]
     return np.unique(np.append(np.geomspace(shortest_s / 8.0, end_s, BINS), marks_s).clip(0.0).round(6))
 
 
-def held_outage(plan: Plan, outages: Sequence[Track], schedule: Schedule, edges_s: np.ndarray) -> Excerpt:
-    """Return the excerpt of a test, which has the peak load and counts between these times of its outage."""
+def held_outage_job(
+    plan: Plan,
+    timeline: Timeline,
+    stratum: Stratum,
+    schedule: Schedule,
+    edges_s: np.ndarray,
+    read: Callable[[HeldOutage], None],
+) -> Job:
+    """Return the test that holds a stratum's faults at the peak load, and counts between these times of the outage."""
+    assert stratum.members is not None
+    outages = outages_of(stratum.members, timeline)
     spans_s = np.array([[schedule.lead_in_s, schedule.lead_in_s + schedule.length_s]])
     excerpt = plan.excerpts.of_outage(Timeline(outages, [spans_s] * len(outages)), plan.lengths.drain_s)
     start_s, end_s = excerpt.onset_s + np.array(schedule.thinned_s)
     steady = plan.excerpts.with_steady_load(excerpt, peak_s(plan.loads), (start_s, end_s), schedule.share)
-    return steady.with_edges(excerpt.onset_s + edges_s)
+    counted = steady.with_edges(excerpt.onset_s + edges_s)
+
+    def read_run(run: Run) -> None:
+        read(HeldOutage(plan, schedule, edges_s, counted, PeriodCounts.of(plan, counted, run)))
+
+    return Job(counted.model, read_run, stratum.state)
 
 
 def _is_comparable(plan: Plan, schedule: Schedule, edges_s: np.ndarray, counts: np.ndarray) -> np.ndarray:

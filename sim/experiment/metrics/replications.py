@@ -90,8 +90,7 @@ class Replications:
 
     def _estimate_long_runs(self, progress: Callable[[str], None] = lambda text: None, workers: Workers = None) -> None:
         """Simulate the availability over months of each variant that needs it. `progress` gets a line of text."""
-        for variant in self.variants:
-            self._long_runs.of(variant, self.of(variant), progress, workers)
+        self._long_runs.estimate({variant: self.of(variant) for variant in self.variants}, progress, workers)
 
     @property
     def _fresh_scenario(self) -> Scenario | None:

@@ -1,7 +1,7 @@
 """The progress bar in notebooks. All simulations of a cell share one, since a search runs hundreds of batches."""
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from threading import current_thread, main_thread
 from time import perf_counter
@@ -53,14 +53,35 @@ class CellProgress:
             self._show(self.done / self.planned)
 
 
+def _bar_of_cell() -> CellProgress | None:
+    """Return the bar of the notebook's cell that waits for this thread, if there is one."""
+    shell = notebook_shell()
+    if not shell or current_thread() is not main_thread() or os.environ.get("DSIM_PROGRESS") == "0":
+        return None
+    CellProgress.current = CellProgress.current or CellProgress(shell)
+    return CellProgress.current
+
+
+def counter_in_cell() -> Callable[[int], None]:
+    """Return a callback that shows the number of finished runs of a batch whose size is not known."""
+    if (bar := _bar_of_cell()) is None:
+        return lambda done: None
+    before = bar.done
+
+    def show(done: int) -> None:
+        if done:
+            bar.planned = before + done
+            bar.update(bar.planned, 1.0)
+
+    return show
+
+
 @contextmanager
 def shown_in_cell(watch: Watch, durations_s: Sequence[float]) -> Iterator[Watch]:
     """Yield a callback that also shows the progress of a batch of runs, if a notebook's cell waits for them."""
-    shell = notebook_shell()
-    if not (shell and durations_s) or current_thread() is not main_thread() or os.environ.get("DSIM_PROGRESS") == "0":
+    if not durations_s or (bar := _bar_of_cell()) is None:
         yield watch
         return
-    bar = CellProgress.current = CellProgress.current or CellProgress(shell)
     before, total_s = bar.done, sum(durations_s)
     bar.planned = before + len(durations_s)
 

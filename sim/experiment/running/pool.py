@@ -82,7 +82,7 @@ def run_jobs[Job, Result](
                 path = Path(folder) / "board"
                 board.tofile(path)
                 board = np.memmap(path, float, "r+")
-                with _reusable_processes(min(workers, len(jobs))) as processes:
+                with reusable_processes(min(workers, len(jobs))) as processes:
                     _gather_results(_submit(processes, work, jobs, path), take, board, look, are_killed=True)
                 board = np.array(board)  # closes the mapping: Windows cannot delete a mapped file
     except BrokenExecutor:
@@ -106,12 +106,12 @@ def _run_sequentially[Job, Result](
 def _submit[Job, Result](
     executor: Executor, work: Work[Job, Result], jobs: Sequence[Job], board: ProgressBoard | Path | None
 ) -> Waiting:
-    with _signals_blocked(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
+    with signals_blocked(starts_processes=not isinstance(executor, ThreadPoolExecutor)):
         return {executor.submit(_run_job, work, job, board, number): number for number, job in enumerate(jobs)}
 
 
 @contextmanager
-def _signals_blocked(*, starts_processes: bool) -> Iterator[None]:
+def signals_blocked(*, starts_processes: bool) -> Iterator[None]:
     """Block SIGINT and SIGTERM, so that processes started meanwhile inherit the mask and only this one handles them."""
     if not hasattr(signal, "pthread_sigmask"):
         yield
@@ -175,7 +175,7 @@ def _gather_results[Result](
 
 
 @contextmanager
-def _reusable_processes(workers: int) -> Iterator[Executor]:
+def reusable_processes(workers: int) -> Iterator[Executor]:
     """Yield a process pool that stays alive for the next call, unless an exception occurs."""
     from loky import get_reusable_executor
 

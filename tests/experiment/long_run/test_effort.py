@@ -33,7 +33,7 @@ def small_limits(monkeypatch):
 
 
 def work_of_study(changes: dict[str, object]) -> float:
-    return study.Study(sim.load_text(SCENARIO, "short.yaml").changed(changes).resolve("baseline"), 1).work
+    return study.Study(sim.load_text(SCENARIO, "short.yaml").changed(changes).resolve("baseline")).pipeline.work
 
 
 def test_a_bound_that_falls_slowly_does_not_take_all_the_work():

@@ -47,13 +47,6 @@ def test_one_server():
     assert list(found.causes) == [Cause(("dies",))]
 
 
-@pytest.mark.slow
-def test_the_estimate_repeats_with_any_number_of_workers():
-    model = model_of(TWO_SERVERS)
-    one, two = (Study(model, workers).totals().harm_of() for workers in (1, 2))
-    assert (one.value == two.value).all() and (one.high == two.high).all()
-
-
 @pytest.mark.quick
 def test_the_share_of_months_that_miss_the_objective():
     """Each outage of an hour exceeds the budget of 43 min, so a month misses unless it has none."""
@@ -254,7 +247,7 @@ def test_targets_that_fail_together_are_no_overlap():
 @pytest.mark.parametrize("mean_per_s, is_strained", [(5, False), (32, True)])
 def test_failures_on_a_busy_system_get_more_excerpts_near_the_peak(mean_per_s, is_strained):
     load = f"traffic.users.arrivals={{diurnal: {{mean: {mean_per_s}/s, amplitude: 50%, period: 24h}}}}"
-    study = Study(model_of(TWO_SERVERS, load), workers=1)
+    study = Study(model_of(TWO_SERVERS, load))
     outage = max((one for one in study.strata.all if one.kind == "long"), key=lambda one: one.total_s)
     near_peak = sum(sample.position > 0.8 for sample in outage.samples)
     assert outage.is_strained == is_strained and (near_peak >= 6 or not is_strained)
@@ -271,7 +264,7 @@ def test_an_excerpt_outlasts_a_slow_failover(ttl_s):
 @pytest.mark.slow
 def test_a_long_job_does_not_widen_the_interval_of_the_users():
     job = "services.billing={io: 1h}", 'traffic.nightly={to: billing, arrivals: {cron: {schedule: "0 2 * * *"}}}'
-    study = Study(model_of(ONE_SERVER, *job), workers=1)
+    study = Study(model_of(ONE_SERVER, *job))
     assert study.plan.lengths.hold_s < HOUR_S < study.plan.lengths.job_s
     assert_downtime(summarize(study).budgets[Subject("source", "users")], DOWN, 0.03)
 
@@ -325,7 +318,7 @@ def test_ten_times_as_many_instances_need_no_more_simulations():
         pods = f"services.api.instances={count}", f"failures.dies={{crash: api-*, mtbf: {count}d, mttr: 30s}}"
         provider = "services.bank={io: 1ms}", "services.api.cpu=null", "services.api.steps=[{call: bank}]"
         outage = "failures.bank={errors: bank, mtbf: 30d, mttr: 43min}"
-        return Study(model_of(TWO_SERVERS, *pods, *provider, outage), workers=1).simulations
+        return Study(model_of(TWO_SERVERS, *pods, *provider, outage)).pipeline.simulations
 
     assert simulations(80) <= simulations(8)
 

@@ -115,11 +115,12 @@ def test_a_timer_without_effect_costs_one_test(costly):
         "failures.down.errors=rates-1",
         "services.api.calls.rates.retry={attempts: 2}",
     )
-    study = Study(model_of(STALE, *changes, "services.api.calls.rates.cache.shared.stale_if_error=5h"), workers=1)
+    study = Study(model_of(STALE, *changes, "services.api.calls.rates.cache.shared.stale_if_error=5h"))
     assert study.plan.lengths.hold_s < HOUR_S and not study.totals().untested.sum() > 1e-5
     assert study.totals().harm_of().high[0, 0] < 1e-4
 
 
 def test_harm_that_a_timer_keeps_up_after_the_repair():
+    """An outage that begins while the breaker is open adds nothing, so a cycle lasts for 30 days and 5 hours."""
     breaker = "services.api.steps=[{call: rates, breaker: {gobreaker: {open_for: 5h}}}]"
-    assert_downtime(budget(CACHED, breaker, "failures.down.mttr=10min"), 5 * HOUR_S / MONTH_S)
+    assert_downtime(budget(CACHED, breaker, "failures.down.mttr=10min"), 5 * HOUR_S / (MONTH_S + 5 * HOUR_S))

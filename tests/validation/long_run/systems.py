@@ -122,7 +122,7 @@ def compared(tree: dict) -> Outcome:
     scenario = sim.load(tree)
     full = 1.0 - sim.run(scenario, workers=1)._measured("baseline")["availability"].value
     model = scenario.resolve("baseline")
-    long_run = estimate_long_run(model, workers=1, span_s=(model.run.warmup_s, model.run.duration_s))
+    long_run = estimate_long_run(model, span_s=(model.run.warmup_s, model.run.duration_s))
     good = long_run.budgets[Subject("source")].availability
     return Outcome(full, 1.0 - good.value, 1.0 - good.high, 1.0 - good.low)
 
