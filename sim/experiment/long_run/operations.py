@@ -12,6 +12,7 @@ from sim.experiment.long_run.excerpts import Excerpts
 from sim.experiment.long_run.planned_work import Change
 from sim.experiment.long_run.timeline import NO_TIMELINE, Timeline, Track
 from sim.model import Model
+from sim.systems.rollouts.strategy import ROLLOUTS
 
 PILOT_S = 30.0
 JOB_DRAIN_S, JOB_MARGIN = 1200.0, 1.5
@@ -61,4 +62,5 @@ def measured_track(track: Track, excerpts: Excerpts, affordable_s: float, simula
         trial_s *= LONGER_TRIAL
     length_s = OPERATION_MARGIN * taken_s + 1.0 if math.isfinite(taken_s) else max(own_s - at_s, FIRST_TRIAL_S)
     pattern_s = np.array([[at_s, at_s + min(length_s, track.cycle_s)]])
-    return replace(track, pattern_s=pattern_s, is_unfinished=math.isinf(taken_s))
+    is_completed = math.isfinite(taken_s) and not run.logged("rolled_back", ROLLOUTS)
+    return replace(track, pattern_s=pattern_s, is_unfinished=math.isinf(taken_s), is_completed=is_completed)

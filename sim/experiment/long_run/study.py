@@ -13,6 +13,7 @@ from sim.experiment.long_run.moves import Moves
 from sim.experiment.long_run.overload_tests import OverloadTests, overload_test_s
 from sim.experiment.long_run.pipeline import Pipeline
 from sim.experiment.long_run.plan import MOST_WORK, Plan, make_plan
+from sim.experiment.long_run.releases import with_released_versions
 from sim.experiment.long_run.sampler import Sampler
 from sim.experiment.long_run.segments import AROUND, Segmenter
 from sim.experiment.long_run.strata import STRAINED_SAMPLES, Strata, Stratum
@@ -54,6 +55,8 @@ class Study:
         self._span_s, self._least_samples = span_s, least_samples
         self._timer_tests, self._overload_tests = TimerTests(), OverloadTests()
         plan = make_plan(model, self.pipeline.simulate, moves)
+        if released := with_released_versions(model, plan.tracks):
+            plan = make_plan(released, self.pipeline.simulate, moves)
         while True:
             try:
                 self._start(plan)

@@ -38,6 +38,8 @@ class Track:
     cycle_s: float = math.inf
     is_unfinished: bool = False
     """Whether it is an operation that was too costly to simulate until it ends."""
+    is_completed: bool = False
+    """Whether it is an operation that has ended without rolling itself back."""
 
     @property
     def is_whole(self) -> bool:

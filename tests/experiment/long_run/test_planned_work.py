@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+import yaml
 
 import sim
 from sim.engine.observed.incidents import incidents_of
@@ -65,6 +66,41 @@ def test_planned_work_meets_the_load_of_its_time():
 )
 def test_work_recurs_with_one_key(entry, each_s):
     assert costs(budget(SYSTEM, BOOT, entry)) == {"work": approx(30 / 7, each_s)}
+
+
+@pytest.mark.parametrize(
+    "entry, share",
+    [
+        ("{change: {fail: 10%}, repeat: 1d}", 0.1),
+        ("{change: {fail: 10%}, repeat: 1d, by: statefulset}", 0.1),
+        ("{change: {fail: 10%}}", 0.0),
+        ("{change: {fail: 10%}, repeat: 1d, by: {flagger: {while: errors < 1%, step: 10%}}}", 0.0),
+    ],
+)
+def test_the_version_of_a_repeated_rollout_runs_between_its_rounds_unless_it_is_rolled_back(entry, share):
+    found = budget(SYSTEM, "services.api.instances=2", f"rollouts.v2={{service: api, at: 20s, {entry[1:]}")
+    assert 1.0 - found.availability.value == pytest.approx(share, abs=0.005)
+
+
+@pytest.mark.slow
+def test_a_repeated_rollback_restores_the_first_version():
+    release = "rollouts.v2={service: api, at: 20s, repeat: 1d, change: {fail: 10%}}"
+    found = budget(SYSTEM, release, "rollouts.undo={service: api, at: 40s, repeat: 1d, rollback: true}")
+    assert found.availability.value > 0.999
+
+
+@pytest.mark.parametrize(
+    "change", ["{io: 1s}", "{io: 1s, concurrency: {threads: {workers: 40}}}", "{cpu: 150ms, cores: 2}"]
+)
+@pytest.mark.slow
+def test_later_rounds_replace_the_released_version(change):
+    """They cost as much as in a scenario that begins with that version."""
+    service = "services.api={io: 10ms, stop: {on_sigterm: exit}, start: {boot: 2s}}"
+    deployment = "rollouts.v2={service: api, by: recreate, at: 20s, repeat: 1h"
+    changed = budget(SYSTEM, service, f"{deployment}, change: {change}}}")
+    keys = [f"services.api.{key}={value}" for key, value in yaml.safe_load(change).items()]
+    same = budget(SYSTEM, service, *keys, f"{deployment}}}")
+    assert changed.errors.value == pytest.approx(same.errors.value, rel=0.05)
 
 
 def test_a_daily_deployment_keeps_its_time_of_day():
