@@ -2,14 +2,14 @@
 
     python -m benchmarks.speedup OLD [rides] [tickets] [parcel] [arena] [chat] [chat-full] [CASE …]
     python -m benchmarks.speedup OLD calls
-    python -m benchmarks.speedup OLD commands
+    python -m benchmarks.speedup OLD [commands] [long-runs] [capacities] [single-run]
 
 OLD is the folder of a checkout, or a commit of this repository. Each version runs in its own process with its own run
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
 per replication, so it runs only if it is named.
 
-`calls` times requests through Envoy and nginx, with and without a bandwidth. `commands` times `dsim compare` of three
-scenarios, from the start of Python to the last line and with its child processes. Both print the geometric mean of the
+`calls` times requests through Envoy and nginx, with and without a bandwidth. The other groups time whole commands, from the
+start of Python to the last line and with their child processes. Each group ends with the geometric mean of its
 speedups. `demo`, `deploy` and `month` time other whole commands.
 """
 
@@ -26,7 +26,7 @@ from io import BytesIO
 from pathlib import Path
 from statistics import geometric_mean, median
 from tempfile import TemporaryDirectory
-from typing import Any
+from typing import Any, NamedTuple
 
 from benchmarks.cases import SMALL
 
@@ -89,9 +89,21 @@ COMPARISONS = {
     "slow-carrier": ["compare", str(HERE / "scenarios" / "parcel-slow-carrier.yaml")],
     "noisy-neighbour": ["compare", str(HERE / "scenarios" / "arena-noisy-neighbour.yaml")],
 }
-ALL_CALLS, ALL_COMPARISONS = "calls", "commands"
+LONG_RUNS = {
+    "three-nines": ["compare", "three-nines"],
+    "quorum": ["compare", str(HERE / "scenarios" / "quorum.yaml")],
+    "cards-restarts": ["run", str(HERE / "scenarios" / "cards-restarts.yaml")],
+}
+CAPACITIES = {
+    "capacity-monolith": ["capacity", "quickstart", "p99 < 1s", "--variant", "monolith"],
+}
+SINGLE_RUN = {"single-run": ["run", "quickstart", "--variant", "monolith", "--replications", "1"]}
+GROUPS = {"commands": COMPARISONS, "long-runs": LONG_RUNS, "capacities": CAPACITIES}
+SEEDED = COMPARISONS | LONG_RUNS | CAPACITIES | SINGLE_RUN
+"""The commands that get a fresh seed in each round."""
+ALL_CALLS = "calls"
 COMMANDS = {
-    **COMPARISONS,
+    **SEEDED,
     "demo": ["compare", "quickstart", "--out", "demo", "--workers", "1"],
     "deploy": ["compare", str(HERE / "scenarios" / "saas-deploy.yaml"), "--workers", "1"],
     "month": ["run", MONTH, "--workers", "1"],
@@ -170,8 +182,13 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
     return float(old_s / new_s)
 
 
-def command_cpu_s(checkout: Path, arguments: list[str]) -> float:
-    """Return the CPU time of a `dsim` command and its children in a new process, without stored runs."""
+class CommandTimes(NamedTuple):
+    cpu_s: float
+    wall_s: float
+
+
+def command_times(checkout: Path, arguments: list[str]) -> CommandTimes:
+    """Return the times of a `dsim` command and its children in a new process, without stored runs."""
     command = [sys.executable, "-c", "from sim.ui.cli import main; main()", *arguments]
     variables = os.environ | {"PYTHONPATH": str(checkout), "DSIM_STORE": "off"}
     variables.pop("PYTHONDONTWRITEBYTECODE", None)  # an installed dsim has its modules compiled
@@ -181,19 +198,21 @@ def command_cpu_s(checkout: Path, arguments: list[str]) -> float:
     after = os.times()
     if done.returncode not in (0, CLAIM_FAILED) or not done.stdout or "Traceback" in done.stderr:
         sys.exit(f"dsim {' '.join(arguments)} failed in {checkout}:\n{done.stderr}")
-    return after.children_user + after.children_system - before.children_user - before.children_system
+    cpu_s = after.children_user + after.children_system - before.children_user - before.children_system
+    return CommandTimes(cpu_s, after.elapsed - before.elapsed)
 
 
 def compare_commands(name: str, checkouts: tuple[Path, Path], rounds: int) -> float:
     """Print the CPU times of a command in both versions, and return the speedup: the median of those of the rounds."""
     commands = OLD_COMMANDS.get(name, COMMANDS[name]), COMMANDS[name]
-    times_s = []
+    rounds_times = []
     for _ in range(rounds):
-        seed = ["--seed", str(secrets.randbelow(2**31))] if name in COMPARISONS else []
-        times_s.append([command_cpu_s(path, [*own, *seed]) for path, own in zip(checkouts, commands, strict=True)])
-    old_s, new_s = (median(own) for own in zip(*times_s, strict=True))
-    speedup = median(old / new for old, new in times_s)
-    print(f"| {name} | {old_s:.3g} s | {new_s:.3g} s | {speedup:.2f} | |", flush=True)
+        seed = ["--seed", str(secrets.randbelow(2**31))] if name in SEEDED else []
+        rounds_times.append([command_times(path, [*own, *seed]) for path, own in zip(checkouts, commands, strict=True)])
+    old_s, new_s = (median(times.cpu_s for times in own) for own in zip(*rounds_times, strict=True))
+    speedup = median(old.cpu_s / new.cpu_s for old, new in rounds_times)
+    wall_share = median(new.wall_s / new.cpu_s for _, new in rounds_times)
+    print(f"| {name} | {old_s:.3g} s | {new_s:.3g} s | {speedup:.2f} | wall / CPU time: {wall_share:.2f} |", flush=True)
     return speedup
 
 
@@ -204,7 +223,7 @@ def print_geometric_mean(speedups: list[float]) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("old", help="a checkout or a commit")
-    known = [*CASES, ALL_CALLS, ALL_COMPARISONS, *COMMANDS]
+    known = [*CASES, ALL_CALLS, *GROUPS, *COMMANDS]
     parser.add_argument("cases", nargs="*", metavar="CASE", help=f"some of {', '.join(known)}")
     parser.add_argument("--rounds", type=int, default=COMMAND_ROUNDS, help="how often each whole command runs")
     parser.add_argument("--replications", type=int, default=3, help="replications of the day, for its intervals")
@@ -217,10 +236,10 @@ def main() -> None:
         scratch = Path(stack.enter_context(TemporaryDirectory())).resolve()
         checkouts = checkout_of(arguments.old, scratch), HERE.parent
         versions = [Version(checkout, scratch / f"store-{number}", stack) for number, checkout in enumerate(checkouts)]
-        print("| case | old | new | speedup | peak memory |\n| --- | --- | --- | --- | --- |")
+        print("| case | old | new | speedup | peak memory, or use of cores |\n| --- | --- | --- | --- | --- |")
         for name in arguments.cases or SYSTEMS:
-            if name == ALL_COMPARISONS:
-                print_geometric_mean([compare_commands(one, checkouts, arguments.rounds) for one in COMPARISONS])
+            if name in GROUPS:
+                print_geometric_mean([compare_commands(one, checkouts, arguments.rounds) for one in GROUPS[name]])
             elif name == ALL_CALLS:
                 print_geometric_mean([compare_versions(one, versions, 1) for one in CALLS])
             elif name in COMMANDS:
