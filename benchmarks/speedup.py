@@ -8,9 +8,9 @@ OLD is the folder of a checkout, or a commit of this repository. Each version ru
 store. The versions take turns, and the times are medians of CPU time. `day` takes the older version about 10 minutes
 per replication, so it runs only if it is named.
 
-`calls` times requests through Envoy and nginx, with and without a bandwidth. The other groups time whole commands, from the
-start of Python to the last line and with their child processes. Each group ends with the geometric mean of its
-speedups. `demo`, `deploy` and `month` time other whole commands.
+`calls` times requests through Envoy and nginx, with and without a bandwidth. The other groups time whole commands,
+from the start of Python to the last line and with their child processes. Each group ends with the geometric mean of
+its speedups. `demo`, `deploy` and `month` time other whole commands.
 """
 
 import argparse
