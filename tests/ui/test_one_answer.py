@@ -68,11 +68,11 @@ variants: {two: {}, four: {services: {api: {instances: 4}}}}
     "arguments", ["run --full", "run --json", "compare --full", "compare --json", "compare --markdown"]
 )
 def test_only_why_makes_reruns(arguments: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    from sim.search.causes import why
+    from sim.ui.cli import causes
     from sim.ui.cli.commands import app
 
     searches = []
-    monkeypatch.setattr(why, "find_causes", lambda results, **options: searches.append(results) or {})
+    monkeypatch.setattr(causes, "find_causes", lambda results, **options: searches.append(results) or {})
     (file := tmp_path / "api.yaml").write_text(HARMED)
     command, option = arguments.split()
     for further, expected in (([], 0), (["--why"], 1)):

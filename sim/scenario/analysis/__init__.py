@@ -1,8 +1,8 @@
 """Operational analysis without simulation: demands, utilizations, the bottleneck and the saturation load."""
 
-from sim.scenario.analysis.explain import explain_scenario
 from sim.scenario.analysis.explanation import Explanation
 from sim.scenario.analysis.operational import explain
 from sim.scenario.analysis.ranges import saturation_range
+from sim.scenario.analysis.variants import explain_scenario
 
 __all__ = ["Explanation", "explain", "explain_scenario", "saturation_range"]

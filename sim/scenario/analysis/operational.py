@@ -66,10 +66,10 @@ class Loads(NamedTuple):
 
     rates_per_s: dict[str, float]
     """The request rate of each source."""
-    stations: tuple[StationLoad, ...]
-    endpoints: tuple[EndpointLoad, ...]
-    calls: tuple[CallLoad, ...]
-    times: UncontendedLatency
+    stations: "tuple[StationLoad, ...]"
+    endpoints: "tuple[EndpointLoad, ...]"
+    calls: "tuple[CallLoad, ...]"
+    times: "UncontendedLatency"
     handlers: Sequence[HandlerDemand] = ()
     """The demand of each endpoint's handler, in the order of `endpoints`."""
 

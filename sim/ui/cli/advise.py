@@ -1,14 +1,22 @@
 """`dsim advise`: the cheapest design that meets a claim."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from sim.core.shell import quote_argument
+from sim.experiment.storage.folder import check_file_writable
+from sim.search.decisions.advise import find_cheapest_design
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_answer, print_json
+from sim.ui.cli.progress import search_arguments
+from sim.ui.report.commands.decisions import advice_document, advice_grid
 
 
 @options.with_run_options()
@@ -42,11 +50,6 @@ def advise(
     out before one was confirmed, or if rare faults leave the claim undecided.
     """
     with exit_status() as stage:
-        from sim.experiment.storage.folder import check_file_writable
-        from sim.search.decisions.advise import find_cheapest_design
-        from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.commands.decisions import advice_document, advice_grid
-
         if out is not None:
             check_file_writable(out)
         options.check_plot_file(plot)

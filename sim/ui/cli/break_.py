@@ -1,17 +1,23 @@
 """`dsim break`: the smallest faults that violate a claim, or from which the system does not recover."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
+from sim.experiment.storage.folder import check_output_folder_free
+from sim.search.counterexamples import search as searches
+from sim.search.counterexamples.result import Counterexamples
+from sim.search.decisions.breaking_points import BreakingPoints
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import escape_control_characters, print_answer, print_json
-
-if TYPE_CHECKING:
-    from sim.search.counterexamples.result import Counterexamples
-    from sim.search.decisions.breaking_points import BreakingPoints
+from sim.ui.cli.progress import search_arguments
+from sim.ui.report.commands.breaking_points import breaking_point_grids, breaking_points_document
 
 
 @options.with_run_options()
@@ -54,11 +60,6 @@ def break_(
     browser. A budget of 1x is then up to 5,000 runs, and otherwise 200.
     """
     with exit_status() as stage:
-        from sim.experiment.storage.folder import check_output_folder_free
-        from sim.search.counterexamples import search as searches
-        from sim.search.counterexamples.result import Counterexamples
-        from sim.ui.cli.progress import search_arguments
-
         if out is not None:
             check_output_folder_free(out)
         options.check_plot_file(plot)
@@ -99,8 +100,6 @@ def _print_counterexamples(found: Counterexamples, saved: list[Path], *, as_json
 
 
 def _print_result(found: BreakingPoints, saved: list[Path], *, as_json: bool, quiet: bool) -> None:
-    from sim.ui.report.commands.breaking_points import breaking_point_grids, breaking_points_document
-
     if as_json:
         print_json(breaking_points_document(found) | {"files": list(map(str, saved))})
     elif not quiet:

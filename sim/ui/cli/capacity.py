@@ -1,27 +1,42 @@
 """`dsim capacity`: the highest load at which a claim holds."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
+from collections.abc import Callable
 from contextlib import AbstractContextManager
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
+from rich.console import Console
 
 from sim.core.errors import DsimError
+from sim.core.grid import to_rich
 from sim.core.startup import enable_garbage_collector
 from sim.core.tables.csv_text import csv_bytes
 from sim.core.words import listed
+from sim.experiment.running.cluster import dask_executor
+from sim.experiment.storage.folder import atomic_output_folder, check_output_folder_free
+from sim.scenario import Scenario
+from sim.search.capacity.highest_load import UnfinishedSearchError, find_capacity
+from sim.search.capacity.least import find_least
+from sim.search.capacity.results import Capacities, SearchProgress
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
-
-if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from rich.console import Console
-
-    from sim.scenario import Scenario
-    from sim.search.capacity.results import Capacities, SearchProgress
+from sim.ui.cli.progress import status_line
+from sim.ui.report.commands.capacity import (
+    capacity_caveats,
+    capacity_document,
+    capacity_sentences,
+    curve_grid,
+    draw_capacity,
+)
+from sim.ui.report.pictures import write_picture
+from sim.ui.report.terminal.screen import print_paragraph
 
 
 @options.with_run_options()
@@ -66,10 +81,6 @@ def capacity(
     The exit status is 4 if nothing was decided.
     """
     with exit_status() as stage:
-        from sim.experiment.running.cluster import dask_executor
-        from sim.experiment.storage.folder import check_output_folder_free
-        from sim.search.capacity.highest_load import UnfinishedSearchError, find_capacity
-
         if out is not None:
             check_output_folder_free(out)
         scenario = given.load_scenario(file, variant)
@@ -106,8 +117,6 @@ def capacity(
         if out is not None:
             _write_output_files(found, out)
         if as_json:
-            from sim.ui.report.commands.capacity import capacity_document
-
             print_json(capacity_document(found))
         elif not given.quiet:
             print_rich(lambda console: _print_capacities(found, out, console))
@@ -128,10 +137,6 @@ def _search_range(
     budget: str | None,
 ) -> None:
     """Run the search of `--over`, and print the first value at which the claim holds."""
-    from sim.experiment.running.cluster import dask_executor
-    from sim.search.capacity.least import find_least
-    from sim.ui.report.terminal.screen import print_paragraph
-
     with dask_executor(given.cluster) as executor, _progress_line(stage, given.quiet) as show_status:
         found = find_least(
             scenario,
@@ -164,8 +169,6 @@ def _search_range(
 
 
 def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[Callable[[str], None]]:
-    from sim.ui.cli.progress import status_line
-
     def searching() -> None:
         stage.outcome = "no such load was found"
 
@@ -173,20 +176,12 @@ def _progress_line(stage: CommandStage, quiet: bool) -> AbstractContextManager[C
 
 
 def _write_output_files(found: Capacities, out: Path) -> None:
-    from sim.experiment.storage.folder import atomic_output_folder
-    from sim.ui.report.commands.capacity import draw_capacity
-    from sim.ui.report.pictures import write_picture
-
     with atomic_output_folder(out) as folder:
         write_picture(draw_capacity(found), folder / "capacity.png")
         (folder / "capacity.csv").write_bytes(csv_bytes(found.curve()))
 
 
 def _print_capacities(found: Capacities, out: Path | None, console: Console) -> None:
-    from sim.core.grid import to_rich
-    from sim.ui.report.commands.capacity import capacity_caveats, capacity_sentences, curve_grid
-    from sim.ui.report.terminal.screen import print_paragraph
-
     for sentence in (*capacity_sentences(found), *capacity_caveats(found)):
         print_paragraph(console, sentence)
     console.print()

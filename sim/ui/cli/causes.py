@@ -1,27 +1,34 @@
 """The reruns of `dsim run` and `dsim compare`, which give the lines `Why` and `Fix` on request."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import sys
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from functools import cached_property
-from typing import TYPE_CHECKING
 
+from rich.console import Console
+
+from sim.answer.causes.cause import RootCause
+from sim.answer.diagnosis import needs_reruns
+from sim.answer.judgements.outcome import has_harm_in_runs
+from sim.engine.fault_free import fault_free_runs
+from sim.experiment import Results
+from sim.experiment.store import write_manifest
+from sim.search.causes.why import find_causes
 from sim.ui.cli.errors import CommandStage
 from sim.ui.cli.options import RunOptions
 from sim.ui.cli.output import _flush, print_rich
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.answer.causes.cause import RootCause
-    from sim.experiment import Results
+from sim.ui.cli.progress import search_arguments
+from sim.ui.report import print_summary
+from sim.ui.report.commands.summary import print_causes
 
 
 def rerun_permission(reruns: bool | None) -> AbstractContextManager[None]:
     """Return the context in which `--no-reruns` also forbids the fault-free runs behind some figures."""
-    from sim.engine.fault_free import fault_free_runs
-
     return fault_free_runs(allowed=reruns is not False)
 
 
@@ -45,8 +52,6 @@ class CauseTests:
     @cached_property
     def variants(self) -> list[str]:
         """The variants whose cause is to be tested."""
-        from sim.answer.diagnosis import needs_reruns
-
         if self.reruns is False or not self.is_requested:
             return []
         return [name for name in self.results.variants if needs_reruns(self.results, name, thorough=bool(self.reruns))]
@@ -54,8 +59,6 @@ class CauseTests:
     @property
     def hints(self) -> list[str]:
         """The hint at `--why`, if there is harm whose cause was not asked for."""
-        from sim.answer.judgements.outcome import has_harm_in_runs
-
         untested = (
             () if self.is_requested else (name for name in self.results.variants if name not in self.results.causes)
         )
@@ -65,10 +68,6 @@ class CauseTests:
         """Make the reruns, and add their outcome to the results and to the folder that this command has saved."""
         if not self.variants:
             return {}
-        from sim.experiment.store import write_manifest
-        from sim.search.causes.why import find_causes
-        from sim.ui.cli.progress import search_arguments
-
         sys.stdout.flush()
         self.save()
         with search_arguments(self.given, self.stage) as search:
@@ -79,7 +78,6 @@ class CauseTests:
 
     def print_summary(self, console: Console, *, full: bool) -> None:
         """Print the summary of `dsim run`, and make the reruns once the outcome is on the screen."""
-        from sim.ui.report import print_summary
 
         def run() -> dict[str, RootCause]:
             _flush(console)
@@ -95,7 +93,5 @@ class CauseTests:
         )
 
     def run_and_print(self, *, full: bool = False) -> None:
-        from sim.ui.report.commands.summary import print_causes
-
         causes = self.run()
         print_rich(lambda console: print_causes(self.results, causes, console, full=full))

@@ -1,23 +1,31 @@
 """`dsim challenge`: list, start and grade design exercises."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import re
 import sys
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
 
-from sim.core.errors import DsimError
+from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.shell import join_command, quote_argument, split_command
 from sim.core.startup import enable_garbage_collector
+from sim.experiment.storage.folder import check_file_writable, write_atomically
+from sim.model.forms import unknown
+from sim.search.challenges.challenge import Challenge, load_challenge
+from sim.search.challenges.definition import bundled_files
+from sim.search.challenges.grading import GradedTest
+from sim.search.challenges.links import LINK_SUFFIXES, challenge_link, is_link
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.output import escape_control_characters, print_answer
-
-if TYPE_CHECKING:
-    from sim.search.challenges.challenge import Challenge
-    from sim.search.challenges.grading import GradedTest
+from sim.ui.cli.progress import announce_compilation, status_line
+from sim.ui.report.commands.challenges import catalog_grid, class_grid, grade_grids, grade_paragraphs
 
 ACTIONS = {
     "list": (),
@@ -61,9 +69,6 @@ def challenge(
     every file there. share prints a link that opens the challenge on a site.
     """
     with exit_status() as stage:
-        from sim.search.challenges.challenge import load_challenge
-        from sim.search.challenges.links import challenge_link, is_link
-
         given = {"VALUE": value, "--out": out, "--seed": seed, "--workers": workers, "--run-code": run_code or None}
         _check_arguments(action, name, given)
         if name is None:
@@ -92,8 +97,6 @@ def challenge(
 
 
 def _check_arguments(action: str, name: str | None, given: Mapping[str, object]) -> None:
-    from sim.model.forms import unknown
-
     if action not in ACTIONS:
         raise DsimError(f"{unknown('action', action, ACTIONS)}; write e.g. dsim challenge start slow-server")
     if (name is None) != (action == "list"):
@@ -105,17 +108,11 @@ def _check_arguments(action: str, name: str | None, given: Mapping[str, object])
 
 
 def _print_catalog() -> None:
-    from sim.search.challenges.challenge import load_challenge
-    from sim.search.challenges.definition import bundled_files
-    from sim.ui.report.commands.challenges import catalog_grid
-
     challenges = [load_challenge(name) for name in bundled_files()]
     print_answer(["dsim challenge start NAME begins one of these exercises"], [catalog_grid(challenges)])
 
 
 def _write_starting_file(exercise: Challenge, name: str, path: Path) -> None:
-    from sim.experiment.storage.folder import write_atomically
-
     texts = {path: exercise.starting_text}
     run, grade = ["run", str(path)], ["challenge", "grade", name, str(path)]
     if exercise.definition.code:
@@ -142,8 +139,6 @@ def _print_hint(exercise: Challenge, number: str) -> None:
 
 
 def _check_prediction(exercise: Challenge, predicted: str | None) -> None:
-    from sim.ui.cli.progress import announce_compilation
-
     if predicted is None and (question := exercise.definition.prediction):
         raise DsimError(f"predict: add your answer with its unit, such as 300ms or 2%. {question.question}")
     announce_compilation(True)
@@ -153,11 +148,6 @@ def _check_prediction(exercise: Challenge, predicted: str | None) -> None:
 def _grade_file(
     exercise: Challenge, name: str, path: str | Path, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
-    from sim.core.errors import ScenarioErrors
-    from sim.search.challenges.links import LINK_SUFFIXES
-    from sim.ui.cli.progress import status_line
-    from sim.ui.report.commands.challenges import grade_grids, grade_paragraphs
-
     with status_line(False, stage.mark_simulation_started) as show_status:
         grade = exercise.grade(path, progress=show_status, on_test=_print_ended_test, **settings)
     if grade.problems:
@@ -195,10 +185,6 @@ def _repeat_instructions(name: str, command: str) -> list[str]:
 def _grade_folder(
     exercise: Challenge, folder: Path, out: Path | None, settings: Mapping[str, Any], stage: CommandStage
 ) -> None:
-    from sim.experiment.storage.folder import check_file_writable
-    from sim.ui.cli.progress import status_line
-    from sim.ui.report.commands.challenges import class_grid
-
     if out is not None:
         if out.suffix != ".csv":
             raise DsimError(f"--out: got {out}; must end in .csv")

@@ -1,26 +1,34 @@
 """`dsim check`: verify the claims under `expect:`, for continuous integration."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
+from sim.answer.judgements.claims import checked_claim_lines, junit_xml
 from sim.core.errors import DsimError
+from sim.experiment import Results
+from sim.experiment.checking import CheckResult, check_scenario
+from sim.experiment.running.execution import check_workers
+from sim.experiment.running.jobs import Workers
+from sim.experiment.storage.folder import check_file_writable
+from sim.scenario import Scenario
+from sim.scenario.collection import load_scenarios_with_expectations
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, ExitStatus, exit_status
 from sim.ui.cli.options import read_budget
 from sim.ui.cli.output import escape_control_characters
+from sim.ui.cli.progress import search_arguments
 from sim.ui.cli.simulate import simulate
-
-if TYPE_CHECKING:
-    from sim.experiment import Results
-    from sim.experiment.checking import CheckResult
-    from sim.experiment.running.jobs import Workers
-    from sim.scenario import Scenario
+from sim.ui.report.commands.comments import check_comment
 
 
 @options.with_run_options(without="replications")
@@ -51,11 +59,6 @@ def check(
     or is undecided if its measure has none.
     """
     with exit_status() as stage:
-        from sim.answer.judgements.claims import checked_claim_lines
-        from sim.experiment.checking import check_scenario
-        from sim.experiment.storage.folder import check_file_writable
-        from sim.scenario.collection import load_scenarios_with_expectations
-
         if junit is not None and not junit.parent.is_dir():
             raise DsimError(f"--junit {junit}: there is no folder {junit.parent}; create it first")
         if junit is not None:
@@ -82,8 +85,6 @@ def check(
         if junit is not None:
             _write_junit_file(junit, checked)
         if as_markdown:
-            from sim.ui.report.commands.comments import check_comment
-
             print(check_comment(checked))
         statuses = {line.status for result in checked.values() for line in checked_claim_lines(result)}
         if statuses != {"holds"}:
@@ -94,14 +95,9 @@ def check(
 def _long_run_context(
     stage: CommandStage, given: options.RunOptions
 ) -> Iterator[tuple[Callable[[str], None], Workers]]:
-    from sim.experiment.running.execution import check_workers
-    from sim.ui.cli.progress import search_arguments
-
     with search_arguments(given, stage) as arguments:
         yield arguments["progress"], check_workers(given.workers, arguments["executor"])
 
 
 def _write_junit_file(file: Path, checked: dict[str, CheckResult]) -> None:
-    from sim.answer.judgements.claims import junit_xml
-
     file.write_text(junit_xml(checked), encoding="utf-8")

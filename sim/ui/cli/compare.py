@@ -1,16 +1,30 @@
 """`dsim compare`: show variants side by side, with verdicts on their differences and optional plots."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
 from sim.core.errors import DsimError
 from sim.core.overrides import from_options
+from sim.core.statistics.means import CONFIDENCE
+from sim.core.units import UnitError, parse_share
+from sim.experiment import Results
+from sim.experiment.checking import replications_to_decide
+from sim.experiment.metrics.replications import Replications
+from sim.experiment.running.execution import without_recording
+from sim.experiment.verdicts.comparison import Comparison
+from sim.model.forms import unknown
+from sim.scenario import Scenario
+from sim.scenario.editing.pairing import ScenarioPair, pair_scenarios
 from sim.ui.cli import during as during_module
 from sim.ui.cli import options
 from sim.ui.cli.causes import CauseTests, rerun_permission
@@ -27,12 +41,9 @@ from sim.ui.cli.simulate import (
     simulate,
     with_long_runs,
 )
-
-if TYPE_CHECKING:
-    from sim.experiment import Results
-    from sim.experiment.metrics.replications import Replications
-    from sim.experiment.verdicts.comparison import Comparison
-    from sim.scenario import Scenario
+from sim.ui.report import comparison_document, print_comparison
+from sim.ui.report.commands.comments import comparison_comment
+from sim.ui.report.pictures import write_pictures
 
 CHANGED = "changed"
 """Name of the variant that `--change` creates."""
@@ -171,8 +182,6 @@ def _report_period(
     results: Results, period: str, output: _Output, margin: float, confidence: float | None, *, may_replay: bool
 ) -> Comparison:
     """Compare the variants in one period, print that, and return it. Causes are left out: they concern whole runs."""
-    from sim.core.statistics.means import CONFIDENCE
-
     selection = during_module.select_period(period, results)
     comparison = replace(selection.compare(margin=margin, confidence=confidence or CONFIDENCE), _may_replay=may_replay)
     pictures = _write_plots(results, comparison, output.plots)
@@ -227,8 +236,6 @@ def _plan_until_known(
     during: str | None,
 ) -> tuple[options.RunOptions, float]:
     """Return the options with enough replications to decide every verdict, and the confidence level to judge with."""
-    from sim.experiment.checking import replications_to_decide
-    from sim.experiment.running.execution import without_recording
 
     def look(replications: int) -> Replications:
         results = simulate(without_recording(scenario), variants, stage, replace(given, replications=replications))
@@ -244,8 +251,6 @@ def _plan_until_known(
 def _compare_results(
     results: Results, stage: CommandStage, given: options.RunOptions, margin: float, confidence: float | None
 ) -> Comparison:
-    from sim.core.statistics.means import CONFIDENCE
-
     def run_corner(corner: Scenario, replications: int) -> Results:
         return with_long_runs(simulate(corner, None, stage, replace(given, replications=replications)), stage, given)
 
@@ -255,21 +260,15 @@ def _compare_results(
 def _write_plots(results: Results, comparison: Comparison, folder: Path | None) -> list[Path]:
     if folder is None:
         return []
-    from sim.ui.report.pictures import write_pictures
-
     return write_pictures(results, comparison, folder)
 
 
 def _print_for_tools(results: Results, comparison: Comparison, pictures: Sequence[Path], *, as_json: bool) -> None:
     """Print the comparison as JSON, or else as a Markdown comment."""
     if as_json:
-        from sim.ui.report import comparison_document
-
         extra = {"pictures": [str(path) for path in pictures]} | _changes_document(results)
         print_json(comparison_document(results, comparison) | extra)
     else:
-        from sim.ui.report.commands.comments import comparison_comment
-
         print(comparison_comment(results, comparison))
 
 
@@ -287,8 +286,6 @@ def _load_pair(
     change: Sequence[str],
 ) -> Scenario:
     """Load two files as the variants `before` and `now` of one scenario. Raises: DsimError."""
-    from sim.scenario.editing.pairing import pair_scenarios
-
     for path in (old, new):
         if path.is_dir():
             raise DsimError(f"{path}: is a folder; to compare two versions, give two scenario files")
@@ -302,8 +299,6 @@ def _load_pair(
 
 def _changes_document(results: Results) -> dict[str, object]:
     """Return the settings that differ between two files, as in `dsim diff --json`; nothing for a single file."""
-    from sim.scenario.editing.pairing import ScenarioPair
-
     if not isinstance(results.scenario, ScenarioPair):
         return {}
     return {"changes": [change.to_json_data() for change in results.scenario.key_changes]}
@@ -312,8 +307,6 @@ def _changes_document(results: Results) -> dict[str, object]:
 def _select_variants(file: Path, known: Sequence[str], wanted: Sequence[str], baseline: str | None) -> list[str]:
     """Return the variants to compare, the baseline first; all if none is `wanted`. Raises: DsimError for fewer than
     two."""
-    from sim.model.forms import unknown
-
     for option, name in [("--baseline", baseline), *(("--variant", name) for name in wanted)]:
         if name is not None and name not in known:
             raise DsimError(f"{option}: {unknown('variant', name, known)}")
@@ -331,8 +324,6 @@ def _select_variants(file: Path, known: Sequence[str], wanted: Sequence[str], ba
 
 
 def _parse_margin(text: str) -> float:
-    from sim.core.units import UnitError, parse_share
-
     try:
         share = parse_share(text)
     except UnitError as error:
@@ -344,8 +335,6 @@ def _parse_margin(text: str) -> float:
 
 def _print_comparison_output(causes: CauseTests, comparison: Comparison, plots: Path | None, full: bool) -> None:
     """Print the verdict first; then save the results, test the causes and draw the plots."""
-    from sim.ui.report import print_comparison
-
     results = causes.results
     with suppress(BrokenPipeError):  # the files are written even if the reader has gone
         print_rich(

@@ -1,18 +1,23 @@
 """`dsim diff`: show how one scenario differs from another, as text or as patches for its Kubernetes manifests."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
 
 from sim.core.errors import DsimError
+from sim.experiment.storage.folder import atomic_output_folder
+from sim.importers.fitting.inputs.sources import read_kubernetes_objects
+from sim.importers.manifests.kubernetes.patches import Patch, origins_of
+from sim.scenario.editing.changes import ComparedVariant, diff_documents
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters, print_json
-
-if TYPE_CHECKING:
-    from sim.scenario.editing.changes import ComparedVariant
 
 
 def diff(
@@ -37,8 +42,6 @@ def diff(
 ) -> None:
     """Show what a scenario or a variant changes, also as patches for Kubernetes."""
     with exit_status("nothing was written"):
-        from sim.scenario.editing.changes import ComparedVariant, diff_documents
-
         _check_options(other is not None or variant is not None, as_, bool(manifests or out), as_json)
         first = options.load_command_scenario(file, None, plugins, strict=False)
         second = options.load_command_scenario(other, None, plugins, strict=False) if other else first
@@ -67,10 +70,6 @@ def _check_options(has_two: bool, as_: str | None, is_for_patches: bool, as_json
 def _output_patches(
     old: ComparedVariant, new: ComparedVariant, manifests: Sequence[Path], beside: Path, out: Path | None
 ) -> None:
-    from sim.experiment.storage.folder import atomic_output_folder
-    from sim.importers.fitting.inputs.sources import read_kubernetes_objects
-    from sim.importers.manifests.kubernetes.patches import Patch, origins_of
-
     named = dict.fromkeys(name for origin in origins_of(old, new).values() for name in origin.files)
     near = [file for name in named for file in (Path(name), beside / name) if file.is_file()]
     patch = Patch(old, new, read_kubernetes_objects(manifests or near))

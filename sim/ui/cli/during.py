@@ -1,28 +1,30 @@
 """`dsim compare --during`: judge the variants on one period of their runs."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from sim.core.errors import DsimError
 from sim.core.names import fault_of_episode
+from sim.experiment import Results
+from sim.experiment.selection.periods import read_condition
+from sim.experiment.selection.selection import Selection
+from sim.experiment.verdicts.comparison import Comparison
+from sim.model.forms import unknown
+from sim.scenario import Scenario
 from sim.ui.cli.output import print_json, print_rich
 from sim.ui.cli.simulate import print_output_paths
-
-if TYPE_CHECKING:
-    from sim.experiment import Results
-    from sim.experiment.selection.selection import Selection
-    from sim.experiment.verdicts.comparison import Comparison
-    from sim.scenario import Scenario
+from sim.ui.report import comparison_document
+from sim.ui.report.selection_text import print_selection_comparison, selection_comment, selection_rows
 
 RANGE = ".."
 
 
 def check_period(period: str, scenario: Scenario, variants: Sequence[str]) -> None:
     """Refuse a wrong fault or range before anything is simulated. Raises: DsimError."""
-    from sim.experiment.selection.periods import read_condition
-    from sim.model.forms import unknown
-
     faults = {fault.name for variant in variants for fault in scenario.resolve(variant).faults}
     faults |= set(map(fault_of_episode, faults))
     if RANGE not in period and period not in faults:
@@ -45,8 +47,6 @@ def select_period(period: str, results: Results) -> Selection:
 def print_period_text(
     results: Results, selection: Selection, comparison: Comparison, pictures: Sequence[Path], *, full: bool
 ) -> None:
-    from sim.ui.report.selection_text import print_selection_comparison
-
     print_rich(lambda console: print_selection_comparison(selection, comparison, console, full=full))
     print_rich(lambda console: print_output_paths(results, console, pictures))
 
@@ -55,9 +55,6 @@ def print_period_for_tools(
     results: Results, selection: Selection, comparison: Comparison, pictures: Sequence[Path], *, as_json: bool
 ) -> None:
     """Print JSON, in which `comparison` and `during` cover the period, or else a Markdown comment."""
-    from sim.ui.report import comparison_document
-    from sim.ui.report.selection_text import selection_comment, selection_rows
-
     if as_json:
         extra = {"during": selection_rows(selection), "pictures": list(map(str, pictures))}
         print_json(comparison_document(results, comparison) | extra)

@@ -1,21 +1,31 @@
 """`dsim explain`: describe a scenario and its saturation load, without simulating."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import sys
 from collections.abc import Mapping
+from dataclasses import asdict
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
+from rich.console import Console
 
+from sim.core.errors import DsimError
+from sim.core.words import listed
+from sim.model.forms.spellings import record_spellings
+from sim.scenario import Scenario
+from sim.scenario.analysis import Explanation, explain_scenario
+from sim.scenario.analysis.text import print_explanation
+from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.resolved import model_to_plain_data, model_to_yaml
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import PIPED_WIDTH, is_unicode, print_json, print_rich
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.scenario import Scenario
-    from sim.scenario.analysis import Explanation
+from sim.ui.report import plots
+from sim.ui.report.pictures import write_picture
 
 PICTURES = (".png", ".svg", ".pdf")
 
@@ -66,11 +76,6 @@ def explain(
 
 
 def _print_explanations(scenario: Scenario, name: str, others: bool, console: Console) -> None:
-    from sim.core.words import listed
-    from sim.scenario.analysis import explain_scenario
-    from sim.scenario.analysis.text import print_explanation
-    from sim.scenario.diagnostics import scenario_notes
-
     print_explanation(explain_scenario(scenario, name), console)
     if found := scenario_notes(scenario, () if others else [name]):
         console.print()
@@ -94,8 +99,6 @@ def _print_explanations(scenario: Scenario, name: str, others: bool, console: Co
 
 def _spelling_notes(scenario: Scenario) -> dict[str, str]:
     """Return how each value with a non-standard spelling was interpreted."""
-    from sim.model.forms.spellings import record_spellings
-
     with record_spellings() as noted:
         scenario.changed(())
     texts = " ".join([*scenario.files.values(), *scenario.overrides])
@@ -113,11 +116,6 @@ def _brief_explanation(found: Explanation) -> str:
 
 def _json_document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
     """Return the JSON document for all variants, or only for the given one."""
-    from dataclasses import asdict
-
-    from sim.scenario.analysis import explain_scenario
-    from sim.scenario.diagnostics import scenario_notes
-
     names = scenario.variants if variant is None else (variant,)
     found = {name: explain_scenario(scenario, name).to_dict() for name in names}
     remarks = [asdict(note) | {"sentence": str(note)} for note in scenario_notes(scenario, names)]
@@ -126,8 +124,6 @@ def _json_document(scenario: Scenario, variant: str | None) -> dict[str, Any]:
 
 
 def _print_resolved(model: Any, as_json: bool) -> None:
-    from sim.scenario.resolved import model_to_plain_data, model_to_yaml
-
     if as_json:
         print_json(model_to_plain_data(model))
     else:
@@ -136,8 +132,6 @@ def _print_resolved(model: Any, as_json: bool) -> None:
 
 def _check_pictures(pictures: Mapping[str, Path]) -> None:
     """Check that the plot files can be written. Raises: DsimError."""
-    from sim.core.errors import DsimError
-
     for kind, path in pictures.items():
         option = {"topology": "--picture"}.get(kind, f"--{kind}")
         if path.suffix.lower() not in PICTURES:
@@ -148,7 +142,4 @@ def _check_pictures(pictures: Mapping[str, Path]) -> None:
 
 
 def _draw_plot(kind: str, model: Any, path: Path) -> None:
-    from sim.ui.report import plots
-    from sim.ui.report.pictures import write_picture
-
     write_picture(getattr(plots, kind)(model), path)

@@ -1,21 +1,35 @@
 """`dsim fit`: a scenario from the traces, manifests and metrics of a real system."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
+from rich.console import Console
+from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
 
 from sim.core.errors import DsimError
 from sim.core.overrides import from_option
+from sim.experiment.storage.folder import check_file_writable
+from sim.importers.calibration.files import calibrate_file, calibrate_without_scenario
+from sim.importers.fitting.fit import fit_traces
+from sim.importers.fitting.inputs.calibration_input import CalibrationInput, read_calibration_input
+from sim.importers.fitting.inputs.corrections import saved_file
 from sim.importers.formats import all_inputs
+from sim.scenario.variants.patch import read_overrides
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
+from sim.ui.cli.interrupt import InterruptGuard
 from sim.ui.cli.output import print_json, print_rich
-
-if TYPE_CHECKING:
-    from sim.importers.fitting.inputs.calibration_input import CalibrationInput
+from sim.ui.cli.progress import announce_compilation
+from sim.ui.report.commands.calibration import calibration_document, print_calibration
+from sim.ui.report.commands.fit import fit_document, print_fit
 
 
 def fit(
@@ -74,12 +88,6 @@ def fit(
 ) -> None:
     """Write a scenario from the traces, manifests, metrics and load tests of your system, or calibrate your own."""
     with exit_status("nothing was written"):
-        from sim.experiment.storage.folder import check_file_writable
-        from sim.importers.fitting.fit import fit_traces
-        from sim.importers.fitting.inputs.calibration_input import read_calibration_input
-        from sim.importers.fitting.inputs.corrections import saved_file
-        from sim.ui.report.commands.fit import fit_document, print_fit
-
         check_file_writable(out)
         if out.is_file() and out.stat().st_size and not force:
             raise DsimError(f"{out}: already exists, perhaps with your changes; give --force, or another --out")
@@ -130,11 +138,6 @@ def fit(
 
 
 def _run_calibration(given: CalibrationInput, out: Path, *, full: bool, as_json: bool, quiet: bool) -> None:
-    from dataclasses import replace
-
-    from sim.importers.calibration.files import calibrate_file, calibrate_without_scenario
-    from sim.ui.report.commands.calibration import calibration_document, print_calibration
-
     with _progress_bar(quiet) as progress:
         if given.scenario:
             calibration = calibrate_file(given.scenario, given.stages, progress=progress)
@@ -162,8 +165,6 @@ def _parse_aliases(texts: Sequence[str]) -> dict[str, str]:
 
 
 def _parse_changes(texts: Sequence[str]) -> dict[str, str]:
-    from sim.scenario.variants.patch import read_overrides
-
     read_overrides(texts)  # raises the same errors as the other commands
     # The key of a mapping keeps the + or : of its operator, so that the saved correction has the same effect.
     return {key.strip(): value.strip() for key, _, value in (from_option(text).partition("=") for text in texts)}
@@ -184,12 +185,6 @@ def _parse_targets(flag: str, texts: Sequence[str], *, is_optional: bool = False
 @contextmanager
 def _progress_bar(quiet: bool) -> Iterator[Callable[[str, float], None]]:
     """Yield a callback that shows a progress bar if stderr is a terminal."""
-    from rich.console import Console
-    from rich.progress import BarColumn, Progress, TaskProgressColumn, TextColumn
-
-    from sim.ui.cli.interrupt import InterruptGuard
-    from sim.ui.cli.progress import announce_compilation
-
     console, columns = Console(stderr=True), (TextColumn("{task.description:20}"), BarColumn(), TaskProgressColumn())
     bar = Progress(*columns, console=console, transient=True, disable=quiet or not console.is_terminal)
     announce_compilation(not quiet)

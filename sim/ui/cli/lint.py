@@ -1,12 +1,21 @@
 """`dsim lint`: find the weaknesses that are likely to hurt first, and confirm each by simulation."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from typing import Annotated
 
 import typer
 
+from sim.experiment.running.budget import parse_budget
+from sim.search.linting.lint import lint_scenario
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
+from sim.ui.cli.progress import search_arguments
+from sim.ui.report.commands.comments import lint_comment
+from sim.ui.report.commands.lint import lint_document, print_lint
 
 
 @options.with_run_options(without="replications")
@@ -31,11 +40,6 @@ def lint(
     The exit status is 1 with findings, and 4 without any if a trial was skipped.
     """
     with exit_status() as stage:
-        from sim.experiment.running.budget import parse_budget
-        from sim.search.linting.lint import lint_scenario
-        from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.commands.lint import lint_document, print_lint
-
         options.check_output_format(as_json, as_markdown)
         parse_budget(budget)  # fails before the scenario is loaded
         scenario = given.load_scenario(file, variant)
@@ -53,8 +57,6 @@ def lint(
         if as_json:
             print_json(lint_document(found))
         elif as_markdown:
-            from sim.ui.report.commands.comments import lint_comment
-
             print(lint_comment(found))
         elif not given.quiet:
             print_rich(lambda console: print_lint(found, console, full))

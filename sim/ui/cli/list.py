@@ -1,29 +1,56 @@
 """`dsim list`: list the gallery, the scenarios in a folder, or the components of the scenario language."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 from importlib import import_module
 from pathlib import Path
 from textwrap import wrap
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table
 
+from sim.core.distributions import DISTRIBUTIONS
+from sim.core.errors import DsimError
+from sim.core.parameters import Parameter, Parameterized, Settings
+from sim.core.plugins import load_plugin
 from sim.core.shell import quote_argument
+from sim.core.traffic import ARRIVALS, KEYS
+from sim.kernel.rpc.hooked import HookPlugin
+from sim.model.balancing import POLICIES
+from sim.model.filters import FILTERS
+from sim.model.filters.clients import CLIENTS, PRESET_SOURCES
+from sim.model.filters.retry import RetryFilter
+from sim.model.forms import Form, suggestion
+from sim.model.forms.clients import TRANSPORTS
+from sim.model.forms.parameters import default_as_yaml, mapping_example
+from sim.model.forms.policy import RETRY
+from sim.model.forms.scalar import to_inline_yaml
+from sim.model.limits import LIMITS
+from sim.model.steps import STEP_FORMS
+from sim.scenario.gallery import gallery_scenarios
+from sim.scenario.profiles.catalog import built_in_profile, built_in_tree
+from sim.scenario.sections.profile_names import BUILT_IN
+from sim.scenario.yaml.files import SUFFIXES, read_scenario
+from sim.scenario.yaml.reader import read_tree
+from sim.systems.base import System
+from sim.systems.failures import FAULT_FORMS
+from sim.systems.registries import REGISTRIES
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
+from sim.systems.stores import STORES
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
 from sim.ui.cli.profiles import find_profile, show_profile
 from sim.ui.descriptions import kind_description, summary_line
 from sim.ui.gallery_folders import GALLERY_FOLDERS
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.core.parameters import Parameter, Parameterized, Settings
-    from sim.kernel.rpc.hooked import HookPlugin
-    from sim.model.forms import Form
-    from sim.systems.base import System
 
 HINT = "Run one: dsim run {0}. Copy one: dsim new shop --from {0}"
 
@@ -70,8 +97,6 @@ def list_(
     For example, dsim list faults shows everything that can break.
     """
     with exit_status("nothing was listed"):
-        from sim.core.plugins import load_plugin
-
         for path in plugins or []:
             load_plugin(path)
         if what is None:
@@ -108,11 +133,6 @@ def _hook_plugin_entries(kinds: Mapping[str, type[HookPlugin]], written: str) ->
 
 def _retry_entries() -> Iterator[CatalogEntry]:
     """Yield the entry for explicit retry settings, and one for each preset that imitates a real client."""
-    from sim.model.filters.clients import CLIENTS, PRESET_SOURCES
-    from sim.model.filters.retry import RetryFilter
-    from sim.model.forms.parameters import mapping_example
-    from sim.model.forms.policy import RETRY
-
     yield CatalogEntry(
         "retry",
         kind_description("retry", RetryFilter),
@@ -126,8 +146,6 @@ def _retry_entries() -> Iterator[CatalogEntry]:
 
 
 def _filter_entries() -> Iterator[CatalogEntry]:
-    from sim.model.filters import FILTERS
-
     yield from _retry_entries()
     for stage, kinds in FILTERS.items():
         if stage != "retry":
@@ -138,10 +156,6 @@ def _filter_entries() -> Iterator[CatalogEntry]:
 
 
 def _profile_entries() -> Iterator[CatalogEntry]:
-    from sim.model.forms.scalar import to_inline_yaml
-    from sim.scenario.profiles.catalog import built_in_profile, built_in_tree
-    from sim.scenario.sections.profile_names import BUILT_IN
-
     for name in BUILT_IN:
         profile, tree = built_in_profile(name), built_in_tree(name)
         evidence = "measured" if profile.evidence == "measured" else "only read from documentation"
@@ -152,16 +166,12 @@ def _profile_entries() -> Iterator[CatalogEntry]:
 
 
 def _step_entries() -> Iterator[CatalogEntry]:
-    from sim.model.steps import STEP_FORMS
-
     for kind, form in STEP_FORMS.items():
         yield _form_entry(kind, form, f"{{{kind}: {(form.model_fields[kind].examples or ['…'])[0]}}}")
 
 
 def _fault_entries() -> Iterator[CatalogEntry]:
-    import sim.systems.failures as failures
-
-    return (_form_entry(kind, form, form.example) for kind, form in failures.FAULT_FORMS.items())
+    return (_form_entry(kind, form, form.example) for kind, form in FAULT_FORMS.items())
 
 
 def _form_entry(kind: str, form: type[Form], example: str) -> CatalogEntry:
@@ -192,9 +202,6 @@ def _example_text(name: str, kind: type[Settings]) -> str:
 
 
 def _transport_entries() -> Iterator[CatalogEntry]:
-    from sim.model.forms.clients import TRANSPORTS
-    from sim.model.forms.parameters import default_as_yaml
-
     for name, kind in TRANSPORTS.items():
         if changes := kind.versions.get(name):
             rules = {key: rule for key, rule in kind.parameters.items() if rule.attribute in changes}
@@ -211,30 +218,25 @@ def _transport_entries() -> Iterator[CatalogEntry]:
             )
 
 
-def _load_registry(module: str, registry: str) -> Any:
-    """Import a module on demand, and return one of its registries."""
-    return getattr(import_module(module), registry)
-
-
-def _distribution_entries(module: str, registry: str) -> Iterator[CatalogEntry]:
-    return (_distribution_entry(cls) for _, cls in sorted(_load_registry(module, registry).items()))
+def _distribution_entries(kinds: Mapping[str, type[Parameterized]]) -> Iterator[CatalogEntry]:
+    return (_distribution_entry(cls) for _, cls in sorted(kinds.items()))
 
 
 KINDS: Mapping[str, Callable[[], Iterator[CatalogEntry]]] = {
     "profiles": _profile_entries,
-    "policies": lambda: _hook_plugin_entries(_load_registry("sim.model.balancing", "POLICIES"), "balance: {}"),
+    "policies": lambda: _hook_plugin_entries(POLICIES, "balance: {}"),
     "filters": _filter_entries,
-    "limits": lambda: _hook_plugin_entries(_load_registry("sim.model.limits", "LIMITS"), "limit: {}"),
-    "scalers": lambda: _hook_plugin_entries(_load_registry("sim.systems.scaling", "SCALERS"), "autoscale: {}"),
-    "strategies": lambda: _hook_plugin_entries(_load_registry("sim.systems.rollouts", "STRATEGIES"), "by: {}"),
+    "limits": lambda: _hook_plugin_entries(LIMITS, "limit: {}"),
+    "scalers": lambda: _hook_plugin_entries(SCALERS, "autoscale: {}"),
+    "strategies": lambda: _hook_plugin_entries(STRATEGIES, "by: {}"),
     "steps": _step_entries,
     "faults": _fault_entries,
-    "registries": lambda: _system_entries(_load_registry("sim.systems.registries", "REGISTRIES"), "registry: {}"),
-    "stores": lambda: _system_entries(_load_registry("sim.systems.stores", "STORES"), "stores: {{mine: {}}}"),
+    "registries": lambda: _system_entries(REGISTRIES, "registry: {}"),
+    "stores": lambda: _system_entries(STORES, "stores: {{mine: {}}}"),
     "transports": _transport_entries,
-    "distributions": lambda: _distribution_entries("sim.core.distributions", "DISTRIBUTIONS"),
-    "arrivals": lambda: _distribution_entries("sim.core.traffic", "ARRIVALS"),
-    "keys": lambda: _distribution_entries("sim.core.traffic", "KEYS"),
+    "distributions": lambda: _distribution_entries(DISTRIBUTIONS),
+    "arrivals": lambda: _distribution_entries(ARRIVALS),
+    "keys": lambda: _distribution_entries(KEYS),
 }
 
 
@@ -254,8 +256,6 @@ def _distribution_entry(cls: type[Parameterized]) -> CatalogEntry:
 
 def _parameter_descriptions(parameters: Mapping[str, Parameter], one_of: Sequence[str] = ()) -> dict[str, str]:
     """Return each parameter's description with its default. Exactly one of the parameters in `one_of` must be given."""
-    from sim.model.forms.parameters import default_as_yaml
-
     found = {}
     for name, parameter in parameters.items():
         inner = ", ".join(f"{key} ({rule.meaning})" for key, rule in parameter.item.items())
@@ -270,7 +270,6 @@ def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
     if as_json:
         print_json({kind: [asdict(entry) for entry in entries]})
         return
-    from rich.markup import escape
 
     def render(console: Console) -> None:
         for entry in entries:
@@ -292,18 +291,11 @@ def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
 
 
 def _gallery_scenarios() -> list[ListedScenario]:
-    from sim.scenario.gallery import gallery_scenarios
-
     return [listed for file in gallery_scenarios().values() for listed in _scenarios_in_file(file)]
 
 
 def folder_to_list(given: str) -> Path:
     """Return the folder to list. Raises: DsimError if it is not one."""
-    from sim.core.errors import DsimError
-    from sim.model.filters import FILTERS
-    from sim.model.forms import suggestion
-    from sim.scenario.sections.profile_names import BUILT_IN
-
     if Path(given).is_dir():
         return Path(given)
     if Path(given).exists():
@@ -316,9 +308,6 @@ def folder_to_list(given: str) -> Path:
 
 
 def scenarios_in_folder(folder: Path) -> list[ListedScenario]:
-    from sim.core.errors import DsimError
-    from sim.scenario.yaml.files import SUFFIXES
-
     found = [
         listed for file in sorted(folder.rglob("*")) if file.suffix in SUFFIXES for listed in _scenarios_in_file(file)
     ]
@@ -355,8 +344,6 @@ def _print_gallery(found: list[ListedScenario], console: Console) -> None:
 
 
 def _print_titles(found: list[ListedScenario], console: Console, hint: bool = True) -> None:
-    from rich.table import Table
-
     table = Table.grid(padding=(0, 2))
     table.add_column(style="bold", no_wrap=True)
     for listed in found:
@@ -384,10 +371,6 @@ def _print_indented(console: Console, text: str, style: str = "", hanging: int =
 
 def _scenarios_in_file(file: Path) -> Iterator[ListedScenario]:
     """Yield the scenario in a file, or nothing if it is other YAML."""
-    from sim.core.errors import DsimError
-    from sim.scenario.yaml.files import read_scenario
-    from sim.scenario.yaml.reader import read_tree
-
     try:
         tree, _ = read_tree(read_scenario(file), str(file))
     except DsimError as error:

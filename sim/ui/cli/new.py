@@ -1,5 +1,9 @@
 """`dsim new`: write a starter scenario."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import re
 from collections.abc import Callable
 from pathlib import Path
@@ -7,8 +11,15 @@ from typing import Annotated
 
 import typer
 
+from sim.core.errors import DsimError
 from sim.core.paths import is_device_name
 from sim.core.shell import quote_argument
+from sim.experiment.storage.folder import write_atomically
+from sim.importers.fitting.inputs.sources import is_scenario
+from sim.model.forms.fields import read_identifier
+from sim.scenario.gallery import applications_of, locate_scenario_file, plugins_of
+from sim.scenario.variants.includes import read_document
+from sim.scenario.yaml.files import read_scenario
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.fit import fit
 
@@ -46,9 +57,6 @@ def new(
 
 def create_scenario(name: str, source: str, write_fitted: Callable[[Path], None]) -> list[Path]:
     """Write a new scenario, and return its files, the scenario last. Raises: DsimError."""
-    from sim.core.errors import DsimError
-    from sim.scenario.gallery import locate_scenario_file
-
     file = Path(name).with_suffix(SUFFIX) if name.endswith(SUFFIX) else Path(name + SUFFIX)
     scenario = scenario_name(file)
     if source not in TEMPLATES and _is_fit_input(Path(source)):
@@ -63,16 +71,11 @@ def create_scenario(name: str, source: str, write_fitted: Callable[[Path], None]
 
 def _is_fit_input(path: Path) -> bool:
     """Return whether the path exists and is not a scenario, so that `dsim fit` should read it."""
-    from sim.importers.fitting.inputs.sources import is_scenario
-
     return path.exists() and not is_scenario(path)
 
 
 def scenario_name(file: Path) -> str:
     """Return the scenario's name from its file name. Raises: DsimError if it is not a valid identifier."""
-    from sim.core.errors import DsimError
-    from sim.model.forms.fields import read_identifier
-
     if is_device_name(file):
         raise DsimError(f"{file}: Windows reserves this name for a device; choose another name")
     try:
@@ -83,10 +86,6 @@ def scenario_name(file: Path) -> str:
 
 def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, bytes]:
     """Return the contents to write by path: the files that the scenario needs, and then the scenario itself."""
-    from sim.scenario.gallery import applications_of, plugins_of
-    from sim.scenario.variants.includes import read_document
-    from sim.scenario.yaml.files import read_scenario
-
     texts = read_document(read_scenario(original), str(original), original.parent).files
     (_, own), *included = ((name, MODELINE.sub(r"\1schema.json", text, 1)) for name, text in texts.items())
     own = re.sub(r"^scenario:.*$", f"scenario: {scenario}", own, count=1, flags=re.MULTILINE)
@@ -97,9 +96,6 @@ def _files_to_copy(original: Path, file: Path, scenario: str) -> dict[Path, byte
 
 def _write_scenario_files(file: Path, copies: dict[Path, bytes]) -> None:
     """Write the files. Raises: DsimError, before writing any, if the scenario or a different file already exists."""
-    from sim.core.errors import DsimError
-    from sim.experiment.storage.folder import write_atomically
-
     if not file.parent.is_dir():
         raise DsimError(f"{file}: there is no folder {file.parent}; create it first")
     there = [path for path in copies if path.exists()]

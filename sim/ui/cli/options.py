@@ -1,20 +1,26 @@
 """Options that several commands share."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import inspect
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from functools import wraps
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, TypedDict
+from typing import Annotated, Any, TypedDict
 
 import typer
 
 from sim.core.errors import DsimError, ScenarioErrors
 from sim.core.overrides import from_options
-
-if TYPE_CHECKING:
-    from sim.experiment.running.budget import Budget
-    from sim.scenario import Scenario
+from sim.experiment.running.budget import Budget, sequential_budget
+from sim.experiment.storage.folder import check_file_writable
+from sim.scenario import Scenario, load
+from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.notes import raise_notes_as_errors
+from sim.ui.report.pictures import write_picture
 
 ScenarioFile = Annotated[
     Path, typer.Argument(help="A scenario file, or a name that dsim list shows.", show_default=False, metavar="FILE")
@@ -163,8 +169,6 @@ def load_command_scenario(
     file: Path, changes: Sequence[str] | None, plugins: Sequence[Path] | None, *, strict: bool
 ) -> Scenario:
     """Load a command's scenario. Raises: DsimError if it is invalid, or with `strict` if a setting has no effect."""
-    from sim.scenario import load
-
     scenario = load(file, changes or (), plugins=plugins or ())
     if strict:
         reject_ineffective([scenario])
@@ -173,9 +177,6 @@ def load_command_scenario(
 
 def reject_ineffective(scenarios: Iterable[Scenario]) -> None:
     """Check that every setting of the scenarios has an effect. Raises: ScenarioErrors."""
-    from sim.scenario.diagnostics import scenario_notes
-    from sim.scenario.notes import raise_notes_as_errors
-
     raise_notes_as_errors(note for scenario in scenarios for note in scenario_notes(scenario))
 
 
@@ -187,8 +188,6 @@ def check_output_format(as_json: bool, as_markdown: bool) -> None:
 
 def check_plot_file(path: Path | None) -> None:
     """Check that the file of `--plot` can be written. Raises: DsimError."""
-    from sim.experiment.storage.folder import check_file_writable
-
     if path is not None:
         if path.suffix not in (".png", ".svg"):
             raise DsimError(f"--plot: got {path}; must end in .png or .svg")
@@ -198,13 +197,9 @@ def check_plot_file(path: Path | None) -> None:
 def write_plot(path: Path | None, draw: Callable[[], Any]) -> None:
     """Write the figure that `draw` returns, if `--plot` was given."""
     if path is not None:
-        from sim.ui.report.pictures import write_picture
-
         write_picture(draw(), path)
 
 
 def read_budget(replications: int | None, time: str | None) -> Budget:
     """Return the limits on adding runs, from `--replications` and `--budget`. Raises: DsimError."""
-    from sim.experiment.running.budget import sequential_budget
-
     return sequential_budget(time, replications)

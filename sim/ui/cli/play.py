@@ -1,28 +1,39 @@
 """`dsim play`: edit and simulate a scenario interactively in the browser."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import gc
 import os
 import sys
+import webbrowser
 from collections.abc import Sequence
 from pathlib import Path
+from threading import Thread
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
 from sim.core.errors import DsimError
 from sim.core.startup import enable_garbage_collector
+from sim.core.units import parse_duration
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.interrupt import exit_quietly_on_interrupt
 from sim.ui.cli.output import escape_control_characters
+from sim.ui.page.editing.link import MARK, LinkContent, LinkedSource, read_link
+from sim.ui.page.editing.source_file import WatchedFile
+from sim.ui.page.running.pool import WorkerPool
 from sim.ui.page.running.spawn import prestart_workers
+from sim.ui.page.serving.replay import ReplaySession, view_fragment
+from sim.ui.page.serving.server import PageServer
+from sim.ui.page.serving.session import PageSession
+from sim.ui.page.serving.token import new_token, persistent_token
 
 if TYPE_CHECKING:
     from socket import socket
 
-    from sim.ui.page.editing.link import LinkedSource
-    from sim.ui.page.editing.source_file import WatchedFile
-    from sim.ui.page.serving.session import PageSession
 
 HOST = "127.0.0.1"
 _WARM_UP = """scenario: design
@@ -66,9 +77,6 @@ def play(
     accepts a link that was copied from a page.
     """
     with exit_status("the page was not opened"):
-        from sim.ui.page.serving.replay import ReplaySession, view_fragment
-        from sim.ui.page.serving.session import PageSession
-
         opened, fragment = open_scenario_source(file, changes or (), plugins or (), variant)
         if variant is not None or at is not None:
             if fragment:
@@ -80,8 +88,6 @@ def play(
 
 
 def _time_s(text: str) -> float:
-    from sim.core.units import parse_duration
-
     try:
         time_s = parse_duration(text)
     except DsimError as error:
@@ -95,9 +101,6 @@ def open_scenario_source(
     file: Path | None, changes: Sequence[str], plugins: Sequence[Path], variant: str | None = None
 ) -> tuple[WatchedFile | LinkedSource, str]:
     """Return the scenario source for the page, and the URL fragment. Raises: DsimError."""
-    from sim.ui.page.editing.link import MARK, LinkContent, LinkedSource, read_link
-    from sim.ui.page.editing.source_file import WatchedFile
-
     if file is None:
         if changes or plugins:
             raise DsimError(f"{'--set' if changes else '--plugin'}: needs a scenario file; name one")
@@ -111,8 +114,6 @@ def open_scenario_source(
 
 
 def access_token(port: int | None) -> str:
-    from sim.ui.page.serving.token import new_token, persistent_token
-
     try:
         return persistent_token(port) if port else new_token()
     except (OSError, RuntimeError) as error:
@@ -146,9 +147,6 @@ def _serve_page(
     session: type[PageSession],
 ) -> None:
     """Serve the page until Ctrl-C."""
-    from sim.ui.page.running.pool import WorkerPool
-    from sim.ui.page.serving.server import PageServer
-
     address = f"http://{HOST}:{listener.getsockname()[1]}/{token}/{fragment}"
     shown = browser and open_in_browser(address)
     name = escape_control_characters(opened.scenario.name)
@@ -165,9 +163,6 @@ def _serve_page(
 
 def open_in_browser(address: str) -> bool:
     """Open the address in a graphical browser, and return whether there is one. Text browsers cannot show the page."""
-    import webbrowser
-    from threading import Thread
-
     if sys.platform.startswith("linux") and not (os.environ.get("DISPLAY") or os.environ.get("WAYLAND_DISPLAY")):
         return False
     try:

@@ -1,28 +1,32 @@
 """Progress on stderr: a notice while the kernel compiles, and a bar for anything that takes more than a second."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import os
 import time
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Executor
 from contextlib import contextmanager, suppress
 from types import TracebackType
-from typing import TYPE_CHECKING, TypedDict
+from typing import TypedDict
 
 from rich.console import Console
 from rich.markup import escape
+from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
+from rich.progress import Progress as Bar
 from rich.text import Text
 
+from sim.core.compiled.jit import print_progress, send_progress_to
 from sim.core.startup import enable_garbage_collector
+from sim.experiment import Progress
+from sim.experiment.running.cluster import dask_executor
+from sim.search.interim import interim_answers
+from sim.ui.cli.errors import CommandStage
 from sim.ui.cli.interrupt import InterruptGuard, interim_lines, is_reporting
+from sim.ui.cli.options import RunOptions
 from sim.ui.cli.output import escape_control_characters
-
-if TYPE_CHECKING:
-    from concurrent.futures import Executor
-
-    from rich.progress import Progress as Bar
-
-    from sim.experiment import Progress
-    from sim.ui.cli.errors import CommandStage
-    from sim.ui.cli.options import RunOptions
 
 SHOWN_AFTER_S = 1.0
 _LOGGED_AFTER_S = 2.0
@@ -51,8 +55,6 @@ def _write_to_stderr(lines: Iterable[str]) -> None:
 
 def announce_compilation(enabled: bool) -> None:
     """Choose whether the progress of a compilation is printed."""
-    from sim.core.compiled.jit import print_progress, send_progress_to
-
     send_progress_to(print_progress if enabled else lambda line: None)
 
 
@@ -100,9 +102,6 @@ class ProgressBar:
 
 
 def _new_bar(console: Console) -> Bar:
-    from rich.progress import BarColumn, TextColumn, TimeRemainingColumn
-    from rich.progress import Progress as Bar
-
     columns = TextColumn("{task.description}"), BarColumn(), TextColumn("{task.fields[pace]}"), TimeRemainingColumn()
     bar = Bar(*columns, console=console, transient=True)
     bar.add_task("", total=1.0, pace="")
@@ -126,8 +125,6 @@ class SearchArguments(TypedDict):
 @contextmanager
 def search_arguments(given: RunOptions, stage: CommandStage) -> Iterator[SearchArguments]:
     """Prepare the process for a search: connect to the cluster, if one is given, and show a status line."""
-    from sim.experiment.running.cluster import dask_executor
-
     enable_garbage_collector()
     with dask_executor(given.cluster) as executor, status_line(given.quiet, stage.mark_simulation_started) as progress:
         yield {"executor": executor, "progress": progress}
@@ -139,8 +136,6 @@ def status_line(quiet: bool, before: Callable[[], object]) -> Iterator[Callable[
 
     A search's interim answers appear below that line; without a terminal, each new one is printed once.
     """
-    from sim.search.interim import interim_answers
-
     console, log_from_s = Console(stderr=True), time.perf_counter() + _LOGGED_AFTER_S
     unlogged, log = dict[str, str](), ProgressLog()
     interim_lines.clear()

@@ -1,12 +1,19 @@
 """`dsim rank`: the numbers of a scenario, ordered by their effect on a metric."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from typing import Annotated
 
 import typer
 
+from sim.search.decisions.rank import rank_numbers
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_answer, print_json
+from sim.ui.cli.progress import search_arguments
+from sim.ui.report.commands.decisions import ranking_document, ranking_grids
 
 
 @options.with_run_options(without="replications")
@@ -26,10 +33,6 @@ def rank(
     For a scenario with unknowns:, it also says which one is worth measuring.
     """
     with exit_status() as stage:
-        from sim.search.decisions.rank import rank_numbers
-        from sim.ui.cli.progress import search_arguments
-        from sim.ui.report.commands.decisions import ranking_document, ranking_grids
-
         options.check_plot_file(plot)
         scenario = given.load_scenario(file, variant)
         with search_arguments(given, stage) as search:

@@ -1,28 +1,37 @@
 """`dsim report`: write the interactive page as one self-contained HTML file."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import sys
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
 
+from sim.core.errors import DsimError
+from sim.core.plugins import load_plugin
 from sim.core.shell import join_command
 from sim.core.units import format_duration
+from sim.experiment import Results
+from sim.experiment.long_run.estimates import LongRuns
+from sim.experiment.results import build_results
+from sim.experiment.running.execution import Experiment, check_workers, run_experiments
+from sim.experiment.running.user_code import code_used_by, code_version
+from sim.experiment.storage.folder import check_file_writable, write_atomically
+from sim.scenario import Scenario, load
+from sim.scenario.variants.ranges import read_ranges
 from sim.ui.cli import options
 from sim.ui.cli.errors import CommandStage, exit_status
 from sim.ui.cli.output import escape_control_characters
 from sim.ui.cli.simulate import load_saved_results, progress_and_executor, with_long_runs
-
-if TYPE_CHECKING:
-    from sim.experiment import Results
-    from sim.experiment.long_run.estimates import LongRuns
-    from sim.experiment.running.execution import Experiment
-    from sim.scenario import Scenario
-    from sim.ui.page.html_report.precomputed import PrecomputedReport, RunAll
+from sim.ui.page.html_report.document import report as written
+from sim.ui.page.html_report.precomputed import PrecomputedReport, RunAll, rebuild_scenario
 
 SAMPLE, SAMPLE_S = 4, 2.0
 """How many slider positions, and how many seconds, must have been simulated before the remaining time of `dsim report`
@@ -76,12 +85,6 @@ def write_report(
 
     `estimate` can add the long runs to fresh results, with progress. Otherwise they are estimated silently.
     """
-    from sim.core.plugins import load_plugin
-    from sim.experiment import Results
-    from sim.experiment.storage.folder import check_file_writable, write_atomically
-    from sim.scenario import load
-    from sim.ui.page.html_report.document import report as written
-
     plan = {"replications": given.replications, "seed": given.seed}
     fixed = [*(given.changes or ()), *(f"run.{key}={value}" for key, value in plan.items() if value is not None)]
     if isinstance(file, Results):
@@ -123,18 +126,12 @@ def _without_folder(path: str | Path) -> str:
 
 
 def _run_all(stage: CommandStage, given: options.RunOptions, groups: Any, finish: Any) -> None:
-    from sim.experiment.running.execution import check_workers, run_experiments
-
     with progress_and_executor(stage, given) as (progress, _):
         run_experiments(groups, finish, check_workers(given.workers, None), progress)
 
 
 def _report_from_results(results: Results, *, why: bool = False) -> tuple[PrecomputedReport, Results]:
     """Build the report's data from saved results. Only the runs whose traces it shows are simulated again."""
-    from sim.core.errors import DsimError
-    from sim.experiment.running.user_code import code_used_by, code_version
-    from sim.ui.page.html_report.precomputed import PrecomputedReport, rebuild_scenario
-
     precomputed = PrecomputedReport(rebuild_scenario(results), results.variants, why=why)
     models = [precomputed.scenario.resolve(variant) for variant in results.variants]
     if code_used_by(models) and results._code not in (None, code_version(models)):
@@ -152,10 +149,6 @@ def _report_from_scenario(
     quiet: bool,
     why: bool = False,
 ) -> tuple[PrecomputedReport, Results]:
-    from sim.experiment.results import build_results
-    from sim.scenario.variants.ranges import read_ranges
-    from sim.ui.page.html_report.precomputed import PrecomputedReport
-
     precomputed = PrecomputedReport(scenario, list(scenario.models), read_ranges(over) if over else (), why=why)
     started = time.perf_counter()
     built: list[Results] = []

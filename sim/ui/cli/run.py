@@ -1,27 +1,31 @@
 """`dsim run`: simulate a scenario and print its summary."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import math
 import sys
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
+from rich.console import Console
 
+from sim.core.numbers import format_quantity
 from sim.core.overrides import from_options
+from sim.experiment import Results
+from sim.search.latency_ranges import ForecastRange, latency_ranges
 from sim.ui.cli import options
 from sim.ui.cli.causes import CauseTests, rerun_permission
 from sim.ui.cli.compare import PLOTS
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_answer, print_json, print_rich
 from sim.ui.cli.simulate import _simulated, exit_for_results, print_doubts, print_hints, print_output_paths
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.experiment import Results
-    from sim.search.latency_ranges import ForecastRange
+from sim.ui.report import document
+from sim.ui.report.pictures import write_answer
 
 
 @options.with_run_options()
@@ -57,8 +61,6 @@ def run(
             pictures = _write_picture(results, out)
             causes.run()
         if as_json:
-            from sim.ui.report import document
-
             data = document(results)
             for name, ranges in _latency_ranges(results, reruns).items():
                 data["variants"][name]["latency_ranges_s"] = {
@@ -81,15 +83,11 @@ def _latency_ranges(results: Results, reruns: bool | None) -> dict[str, dict[str
     """Return the ranges of the percentiles of each variant of a fitted scenario, unless reruns are switched off."""
     if reruns is False or not (results.scenario and results.scenario.recorded):
         return {}
-    from sim.search.latency_ranges import latency_ranges
-
     found = {name: latency_ranges(results, name) for name in results.variants}
     return {name: {f"p{100 * q:g}": span for q, span in ranges.items()} for name, ranges in found.items() if ranges}
 
 
 def _range_sentence(owner: str, ranges: dict[str, ForecastRange]) -> str:
-    from sim.core.numbers import format_quantity
-
     spans = (
         f"{label} {format_quantity(span.low, 'time', 2)} "
         + (f"to {format_quantity(span.high, 'time', 2)}" if span.high < math.inf else "or more")
@@ -103,8 +101,6 @@ def _write_picture(results: Results, out: Path | None) -> list[Path]:
     """Draw the answer into the results folder, if there is one."""
     if out is None:
         return []
-    from sim.ui.report.pictures import write_answer
-
     return write_answer(results, out / PLOTS)
 
 

@@ -1,11 +1,18 @@
 """`dsim schema`: the JSON Schema of scenario files, for editors."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import json
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from sim.core.plugins import load_plugin
+from sim.experiment.storage.folder import write_atomically
+from sim.scenario import schema as scenario_schema
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json
@@ -25,10 +32,6 @@ def schema(
     # yaml-language-server: $schema=schema.json
     """
     with exit_status("nothing was written"):
-        from sim.core.plugins import load_plugin
-        from sim.experiment.storage.folder import write_atomically
-        from sim.scenario import schema as scenario_schema
-
         for path in plugins or []:
             load_plugin(path)
         document = scenario_schema()

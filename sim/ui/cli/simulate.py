@@ -1,5 +1,9 @@
 """Helpers shared by the commands that simulate: run a scenario from the options, with progress and exit status."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
@@ -7,22 +11,27 @@ from contextlib import ExitStack, contextmanager
 from datetime import datetime
 from itertools import count
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 import typer
+from rich.console import Console
 
 from sim.core.errors import DsimError
 from sim.core.startup import enable_garbage_collector
+from sim.experiment import Progress, Results, load_results, run_scenario
+from sim.experiment.running.cluster import dask_executor
+from sim.experiment.selection.budgets import has_long_run
+from sim.experiment.storage.folder import atomic_output_folder
+from sim.experiment.store import save_results
+from sim.experiment.verdicts.judging import judge_all_claims
+from sim.scenario import Scenario
+from sim.scenario.analysis.overload import overload_sentences
+from sim.scenario.diagnostics import scenario_notes
+from sim.scenario.notes import summarize_notes
 from sim.ui.cli.errors import CommandStage, ExitStatus
 from sim.ui.cli.interrupt import InterruptGuard
 from sim.ui.cli.options import RunOptions
 from sim.ui.cli.output import escape_control_characters, print_answer
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.experiment import Progress, Results
-    from sim.scenario import Scenario
+from sim.ui.cli.progress import ProgressBar, search_arguments
 
 
 @contextmanager
@@ -30,9 +39,6 @@ def progress_and_executor(
     stage: CommandStage, given: RunOptions
 ) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """Yield a progress callback, which also checks for Ctrl-C, and the cluster's executor or None."""
-    from sim.experiment.running.cluster import dask_executor
-    from sim.ui.cli.progress import ProgressBar
-
     enable_garbage_collector()
     signs = count()
 
@@ -55,9 +61,6 @@ def print_doubts(scenario: Scenario, variants: Sequence[str] | None, given: RunO
     system. The notes open the output, or go to stderr if stdout is for tools."""
     if given.quiet:
         return
-    from sim.scenario.diagnostics import scenario_notes
-    from sim.scenario.notes import summarize_notes
-
     assert scenario.file is not None
     lines = summarize_notes(scenario_notes(scenario, variants or ()), scenario.file.name)
     if lines and is_for_tools:
@@ -71,8 +74,6 @@ def warn_of_overload(scenario: Scenario, variants: Sequence[str] | None, given: 
     """Say on stderr which resources are overloaded without faults, by calculation, so that nobody waits for that."""
     if given.quiet:
         return
-    from sim.scenario.analysis.overload import overload_sentences
-
     for sentence in overload_sentences(scenario, variants or scenario.variants):
         print(escape_control_characters(sentence), file=sys.stderr, flush=True)
 
@@ -81,8 +82,6 @@ def simulate(
     scenario: Scenario, variants: Sequence[str] | None, stage: CommandStage, given: RunOptions, out: Path | None = None
 ) -> Results:
     """Run a scenario like `run_scenario`. Recorded requests are saved even if no folder was given."""
-    from sim.experiment import run_scenario
-
     scenario.check_unknowns(variants)
     folder = out or (_default_folder(scenario) if scenario.records else None)
     with progress_and_executor(stage, given) as (progress, executor):
@@ -93,12 +92,8 @@ def simulate(
 
 def with_long_runs(results: Results, stage: CommandStage, given: RunOptions) -> Results:
     """Return the results once the long runs that they need have been estimated, with a status line."""
-    from sim.experiment.selection.budgets import has_long_run
-
     known = results._long_runs.known
     if any(has_long_run(results, variant) and variant not in known for variant in results.variants):
-        from sim.ui.cli.progress import search_arguments
-
         with search_arguments(given, stage) as search:
             results._estimate_long_runs(search["progress"], search["executor"] or given.workers)
     return results
@@ -119,9 +114,6 @@ def _simulated(
     They are saved at the latest when the block ends, even by an error such as a closed pipe. A folder always has
     the long runs.
     """
-    from sim.experiment.storage.folder import atomic_output_folder
-    from sim.experiment.store import save_results
-
     if out is None or scenario.records:  # runs write their recorded requests to the folder themselves
         results = simulate(scenario, variants, stage, given, out)
         yield with_long_runs(results, stage, given) if needs_long_runs else results, lambda: None
@@ -144,8 +136,6 @@ def _simulated(
 
 def load_saved_results(folder: Path, given: RunOptions, more: Mapping[str, object]) -> Results:
     """Load a results folder. Raises: DsimError if `given` or `more` has an option that applies only to simulating."""
-    from sim.experiment import load_results
-
     results = load_results(folder)
     assert results._saved is not None
     results._saved.is_offered = False
@@ -188,8 +178,6 @@ def exit_for_results(results: Results, *, quiet: bool) -> None:
     """Exit with a non-zero status if a claim failed, an invariant was violated or a run stopped at a limit."""
     if not quiet:
         report_cached_runs(results.stored, len(results.runs))
-    from sim.experiment.verdicts.judging import judge_all_claims
-
     if results.violations() or any(claim.status == "fails" for claim in judge_all_claims(results)):
         raise typer.Exit(ExitStatus.VIOLATED)
     if results.unstable():

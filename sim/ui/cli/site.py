@@ -1,5 +1,9 @@
 """`dsim site`: write a static site that simulates in the browser."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from pathlib import Path
 from typing import Annotated
 
@@ -9,6 +13,8 @@ from sim.core.shell import join_command
 from sim.core.startup import enable_garbage_collector
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters
+from sim.ui.cli.progress import status_line
+from sim.ui.site.build import write_site
 
 
 def site(
@@ -27,9 +33,6 @@ def site(
     Any file host can serve it. Building it needs Node.js with npm.
     """
     with exit_status():
-        from sim.ui.cli.progress import status_line
-        from sim.ui.site.build import write_site
-
         enable_garbage_collector()
         with status_line(False, lambda: None) as show_status:
             write_site(folder, *files or (), progress=show_status)

@@ -1,19 +1,23 @@
 """`dsim states`: find the failure states that faults cause, without simulating requests."""
 
-from typing import TYPE_CHECKING, Annotated
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
+from typing import Annotated
 
 import typer
+from rich.console import Console
 
+from sim.core.grid import to_rich
 from sim.core.startup import enable_garbage_collector
+from sim.experiment.state_runs import WeightedStates, simulate_requests
+from sim.experiment.states import States
+from sim.experiment.states import states as find_states
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import print_json, print_rich
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.experiment.state_runs import WeightedStates
-    from sim.experiment.states import States
+from sim.ui.report.tables.states import states_grid, states_sentences
 
 
 def states(
@@ -39,9 +43,6 @@ def states(
 ) -> None:
     """Simulate years of faults alone, to find how often how many instances are up."""
     with exit_status():
-        from sim.experiment.state_runs import simulate_requests
-        from sim.experiment.states import states as find_states
-
         enable_garbage_collector()
         scenario = options.load_command_scenario(file, changes, plugins, strict=strict)
         found = find_states(scenario, variant, years=years, replications=replications, seed=seed)
@@ -53,17 +54,12 @@ def states(
 
 
 def _print_states(found: States, weighted: WeightedStates | None, console: Console) -> None:
-    from sim.core.grid import to_rich
-    from sim.ui.report.tables.states import states_grid, states_sentences
-
     console.print(to_rich(states_grid(found, weighted), console.width))
     for sentence in states_sentences(found, weighted):
         console.print(sentence, highlight=False, markup=False)
 
 
 def _json_document(found: States, weighted: WeightedStates | None) -> dict[str, object]:
-    from sim.ui.report.tables.states import states_sentences
-
     document: dict[str, object] = {
         "scenario": found.model.scenario,
         "variant": found.model.variant,

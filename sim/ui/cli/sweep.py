@@ -1,22 +1,37 @@
 """`dsim sweep`: run a scenario over one or more ranges of values."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 import re
 from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import Annotated
 
 import typer
+from rich.console import Console
 
+from sim.core.grid import to_rich
+from sim.core.tables.csv_text import csv_bytes
+from sim.engine.measures import MEASURES, Measure
+from sim.experiment.storage.folder import atomic_output_folder, check_output_folder_free
+from sim.experiment.storage.tables import make_data_frame
+from sim.experiment.sweeps.sweep import Sweep, run_sweep
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import print_json, print_rich
 from sim.ui.cli.simulate import progress_and_executor, report_cached_runs
-
-if TYPE_CHECKING:
-    from rich.console import Console
-
-    from sim.engine.measures import Measure
-    from sim.experiment.sweeps.sweep import Sweep
+from sim.ui.report.commands.sweep import (
+    judged_measure,
+    measure_report,
+    reported_metrics,
+    sweep_grid,
+    sweep_heading,
+    sweep_sentences,
+)
+from sim.ui.report.pictures import render
+from sim.ui.report.terminal.screen import print_paragraph
 
 type AskedMeasures = Mapping[str, tuple[Sweep, Measure]]
 """For each `--measure`, the sweep with only that measure."""
@@ -50,9 +65,6 @@ def sweep(
 ) -> None:
     """Run a scenario over a range of values, to see how latency and availability change and where the SLO is missed."""
     with exit_status() as stage:
-        from sim.experiment.storage.folder import check_output_folder_free
-        from sim.experiment.sweeps.sweep import run_sweep
-
         if out is not None:
             check_output_folder_free(out)
         scenario = given.load_scenario(file, variant)
@@ -74,8 +86,6 @@ def sweep(
 
 
 def _json_document(sweep: Sweep, asked: AskedMeasures) -> object:
-    from sim.ui.report.commands.sweep import measure_report, sweep_sentences
-
     return {
         "title": sweep.title,
         "over": {span.key: list(span.values) for span in sweep.ranges},
@@ -99,10 +109,6 @@ def _measure_rows(asked: AskedMeasures) -> list[dict[str, object]]:
 
 
 def _print_sweep(sweep: Sweep, asked: AskedMeasures, out: Path | None, console: Console) -> None:
-    from sim.core.grid import to_rich
-    from sim.ui.report.commands.sweep import measure_report, sweep_grid, sweep_heading, sweep_sentences
-    from sim.ui.report.terminal.screen import print_paragraph
-
     reports = [(sweep_sentences(sweep), sweep_grid(sweep)), *(measure_report(*one) for one in asked.values())]
     for sentence in (sweep_heading(sweep), *(sentence for sentences, _ in reports for sentence in sentences)):
         print_paragraph(console, sentence)
@@ -116,13 +122,6 @@ def _print_sweep(sweep: Sweep, asked: AskedMeasures, out: Path | None, console: 
 def _write_sweep_files(sweep: Sweep, asked: AskedMeasures, out: Path) -> None:
     """Save a sweep, with points.csv, points.parquet and a plot of each reported metric. Those are rendered before the
     output folder is created."""
-    from sim.core.tables.csv_text import csv_bytes
-    from sim.engine.measures import MEASURES
-    from sim.experiment.storage.folder import atomic_output_folder
-    from sim.experiment.storage.tables import make_data_frame
-    from sim.ui.report.commands.sweep import judged_measure, reported_metrics
-    from sim.ui.report.pictures import render
-
     table = sweep._text_frame()
     content = {
         "points.csv": csv_bytes(table),

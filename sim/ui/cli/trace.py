@@ -1,5 +1,9 @@
 """`dsim trace`: export simulated requests as OpenTelemetry traces."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from pathlib import Path
 from typing import Annotated
 
@@ -7,9 +11,16 @@ import typer
 
 from sim.core.errors import DsimError
 from sim.core.shell import quote_argument
+from sim.core.units import UnitError, parse_share
+from sim.experiment.live import trace_requests
+from sim.experiment.selection.breakdown.traced_request import RequestTraces
+from sim.experiment.storage.folder import check_file_writable, write_atomically
+from sim.importers.telemetry.export import encode_otlp
+from sim.scenario.analysis import explain_scenario
 from sim.ui.cli import options
 from sim.ui.cli.errors import exit_status
 from sim.ui.cli.output import escape_control_characters
+from sim.ui.cli.progress import announce_compilation
 
 MOST_CALLS = 500_000
 
@@ -33,13 +44,6 @@ def trace(
 ) -> None:
     """Simulate a scenario, and write its requests as OpenTelemetry traces, which open in Jaeger."""
     with exit_status("nothing was written"):
-        from sim.experiment.live import trace_requests
-        from sim.experiment.selection.breakdown.traced_request import RequestTraces
-        from sim.experiment.storage.folder import check_file_writable, write_atomically
-        from sim.importers.telemetry.export import encode_otlp
-        from sim.scenario.analysis import explain_scenario
-        from sim.ui.cli.progress import announce_compilation
-
         check_file_writable(out)
         one_in = _sampling_ratio(sampled)
         scenario = options.load_command_scenario(
@@ -70,8 +74,6 @@ def trace(
 
 
 def _sampling_ratio(sampled: str) -> int:
-    from sim.core.units import UnitError, parse_share
-
     try:
         share = parse_share(sampled)
     except UnitError as error:

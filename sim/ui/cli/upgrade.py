@@ -1,5 +1,9 @@
 """`dsim upgrade` and `dsim format`: rewrite scenario files with current names and standard spellings."""
 
+from sim.ui.cli.lazy import EVERY_MODULE
+
+__lazy_modules__ = EVERY_MODULE
+
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
@@ -8,6 +12,12 @@ from typing import Annotated
 import typer
 
 from sim.core.encodings import encode_like
+from sim.core.plugins import load_plugin
+from sim.experiment.storage.folder import check_file_writable, write_atomically
+from sim.scenario.editing.formatting import canonicalize_spellings
+from sim.scenario.gallery import plugins_of
+from sim.scenario.variants.renames import upgrade_key_names
+from sim.scenario.yaml.files import read_scenario
 from sim.ui.cli import options
 from sim.ui.cli.errors import ExitStatus, exit_status
 from sim.ui.cli.output import escape_control_characters
@@ -65,9 +75,6 @@ def apply_rewrite(
     files: Iterable[Path], rewrite: Callable[[str, Path], tuple[bytes, list[str]]], check: bool
 ) -> dict[Path, list[str]]:
     """Return the changes of each file, and write them unless `check` is true."""
-    from sim.experiment.storage.folder import check_file_writable, write_atomically
-    from sim.scenario.yaml.files import read_scenario
-
     found = {file: rewrite(read_scenario(file), file) for file in dict.fromkeys(files)}
     old = {file: content for file, (content, changes) in found.items() if changes}
     for file in () if check else old:
@@ -78,17 +85,11 @@ def apply_rewrite(
 
 
 def with_current_names(text: str, file: Path) -> tuple[bytes, list[str]]:
-    from sim.scenario.variants.renames import upgrade_key_names
-
     new, changes = upgrade_key_names(text, str(file))
     return encode_like(file.read_bytes(), new), changes
 
 
 def with_standard_spellings(text: str, file: Path, plugins: Sequence[Path] = ()) -> tuple[bytes, list[str]]:
-    from sim.core.plugins import load_plugin
-    from sim.scenario.editing.formatting import canonicalize_spellings
-    from sim.scenario.gallery import plugins_of
-
     for plugin in (*plugins_of(file), *plugins):
         load_plugin(plugin)
     new, changes = canonicalize_spellings(text, file)

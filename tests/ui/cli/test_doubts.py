@@ -40,7 +40,7 @@ def test_doubts_are_printed_before_anything_is_simulated(command: Command, monke
     def stop(*_: object, **__: object) -> None:
         raise DsimError("the simulation has begun")
 
-    monkeypatch.setattr(sim.experiment, "run_scenario", stop)
+    monkeypatch.setattr("sim.ui.cli.simulate.run_scenario", stop)
     result = command("doubtful.yaml")
     assert "has begun" in result.stderr and all(doubt in result.stdout for doubt in DOUBTS)
 

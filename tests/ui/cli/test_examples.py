@@ -102,6 +102,7 @@ def test_every_block_runs(document: Path, monkeypatch: pytest.MonkeyPatch) -> No
     def run_briefly(scenario: Any, **plan: Any) -> Any:
         return run(scenario, **plan | shorter)
 
+    monkeypatch.setattr("sim.ui.cli.simulate.run_scenario", run_briefly)
     monkeypatch.setattr(sim.experiment, "run_scenario", run_briefly)
     monkeypatch.setattr(sim, "run", run_briefly)
     for name, value in SMALL_BUDGETS.items():

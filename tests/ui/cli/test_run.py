@@ -188,7 +188,7 @@ def test_a_violated_invariant_is_reported_and_exits_with_1(folder: Path, monkeyp
         results.runs[1].violations.append("two leaders in term 3: etcd-1 and etcd-2")
         return results
 
-    monkeypatch.setattr(sim.experiment, "run_scenario", with_a_violation)
+    monkeypatch.setattr("sim.ui.cli.simulate.run_scenario", with_a_violation)
     (folder / "two.yaml").write_text(SMALL + "variants: {one: {}, two: {}}\n")
     for command in ("run", "compare"):
         result = Command(command)("two.yaml")
@@ -235,7 +235,7 @@ def test_strict_mode_rejects_lines_without_effect(folder: Path) -> None:
 
 
 def test_an_internal_error_is_reported_as_a_bug(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sim.experiment, "run_scenario", lambda *_, **__: 1 / 0)
+    monkeypatch.setattr("sim.ui.cli.simulate.run_scenario", lambda *_, **__: 1 / 0)
     result = dsim("small.yaml")
     assert result.exit_code == 70
     assert "ZeroDivisionError" in result.stderr

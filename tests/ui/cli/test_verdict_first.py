@@ -6,7 +6,6 @@ from typing import Any
 import pytest
 from typer.testing import CliRunner
 
-from sim.experiment import store
 from sim.ui.cli import app, compare, output
 
 SCENARIO = """
@@ -25,7 +24,7 @@ def invoke(command: str, folder: Path, monkeypatch: pytest.MonkeyPatch) -> str:
         print("PLOT")
         return []
 
-    monkeypatch.setattr(store, "save_results", lambda *_: print("SAVE"))
+    monkeypatch.setattr("sim.ui.cli.simulate.save_results", lambda *_: print("SAVE"))
     monkeypatch.setattr(compare, "_write_plots", plot)
     (folder / "shop.yaml").write_text(SCENARIO, "utf-8")
     result = CliRunner().invoke(app, [command, str(folder / "shop.yaml"), "--out", str(folder / "out")])
