@@ -7,6 +7,8 @@ A scenario names a generator or a file under `network.topology`. From Python, an
     sim.load("shop.yaml", {"network.topology": sim.network.from_graph(graph)})
 """
 
+__lazy_modules__ = ["sim.model.network.graphs"]
+
 from sim.model.network.generators import fat_tree, leaf_spine, ring, star
 from sim.model.network.graphs import EDGE_KEYS, VERTEX_KEYS, GraphError, from_graph, read_graph
 

@@ -3,6 +3,8 @@
 The terminal, the page, reports, notebooks and JSON all show the same `Overview` (see `overview`).
 """
 
+__lazy_modules__ = ["sim.answer.judgements.verdicts"]
+
 from sim.answer.judgements.verdicts import not_compared, verdicts
 from sim.answer.overview.overview import Overview, runs_sentence
 

@@ -12,6 +12,8 @@ time. What it yields is carried out by the kernel in a branch of the task, so qu
 crashes treat it like any other work. Falling off the end answers ok; `request.fail()` answers error.
 """
 
+__lazy_modules__ = ["sim.engine.effects.code_calls", "sim.engine.processes.messages"]
+
 import sys
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import ExitStack, contextmanager

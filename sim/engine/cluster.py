@@ -1,5 +1,18 @@
 """The API by which faults, registries and user code change the running simulation."""
 
+__lazy_modules__ = [
+    "sim.engine.control.control_messages",
+    "sim.engine.control.monitor",
+    "sim.engine.control.views",
+    "sim.engine.daemons",
+    "sim.engine.lifecycle.pods",
+    "sim.engine.lifecycle.stops",
+    "sim.engine.locks.cache_locks",
+    "sim.engine.locks.mutexes",
+    "sim.model.checks.by_name",
+    "sim.model.checks.events",
+]
+
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import cached_property
 from itertools import count
@@ -33,7 +46,7 @@ from sim.engine.observed.journal import JournalEntry
 from sim.engine.paths.lock_waits import LockWaits
 from sim.engine.paths.named_waits import NamedWaits
 from sim.kernel.state.codes import NONE
-from sim.model.checks import CHECKS
+from sim.model.checks.by_name import CHECKS
 from sim.model.checks.events import Event, PublishedView
 
 

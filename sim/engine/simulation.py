@@ -1,5 +1,7 @@
 """Runs one replication of one model: builds the kernel's tables, simulates, and collects the measurements."""
 
+__lazy_modules__ = ["sim.engine.recording.answers", "sim.engine.recording.spool"]
+
 import sys
 import time
 from collections.abc import Callable

@@ -1,5 +1,14 @@
 """`Results`: the runs of an experiment, and the tables and plots derived from them."""
 
+__lazy_modules__ = [
+    "sim.experiment.metrics.availability",
+    "sim.experiment.metrics.flows",
+    "sim.experiment.replays.replay",
+    "sim.experiment.selection.resource_table",
+    "sim.experiment.verdicts.comparison",
+    "sim.experiment.verdicts.differences",
+]
+
 import time
 from collections.abc import Callable
 from contextlib import suppress

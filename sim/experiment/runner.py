@@ -1,5 +1,7 @@
 """`run_scenario`: simulate every replication of every variant of a scenario."""
 
+__lazy_modules__ = ["sim.experiment.storage.folder", "sim.experiment.store"]
+
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor

@@ -1,7 +1,9 @@
 """Choose the subjects of the error budget: each traffic class, and the regions and flows that are worse than it."""
 
+__lazy_modules__ = ["sim.experiment.verdicts.comparison"]
+
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Literal, NamedTuple
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from sim.core.names import FlowName, RegionalUsers
 from sim.engine.observed.subjects import Flow, TrafficClass
@@ -11,7 +13,9 @@ from sim.experiment.selection.budgets import budget_from_runs
 from sim.experiment.selection.flows import Users, flows_of
 from sim.experiment.selection.readers import FlowReader
 from sim.experiment.verdicts.comparison import Comparison
-from sim.experiment.verdicts.scorecard.cells import Cell
+
+if TYPE_CHECKING:
+    from sim.experiment.verdicts.scorecard.cells import Cell
 
 ALL_TRAFFIC = Subject("source")
 MORE_DOWNTIME = 1.5

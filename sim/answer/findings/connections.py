@@ -1,6 +1,8 @@
 """Report risky connection settings, such as pools that exceed a server's limit, and whether each did harm in the
 runs. One that did is stated as what was counted; its prediction and its advice are a note of `dsim lint`."""
 
+__lazy_modules__ = ["sim.accounting.phrases"]
+
 import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple

@@ -1,5 +1,7 @@
 """Detect what averages hide: systems that do not recover, and queues that grow until the end of the run."""
 
+__lazy_modules__ = ["sim.answer.findings.awaited_calls"]
+
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field

@@ -1,5 +1,7 @@
 """Format judged claims as sentences (`✗ two_zones: p99 412 ms, must be below 400 ms`) and as JUnit XML for CI."""
 
+__lazy_modules__ = ["sim.experiment.checking"]
+
 import math
 import re
 from collections.abc import Mapping

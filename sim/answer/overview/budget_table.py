@@ -1,5 +1,7 @@
 """Lay out the error budget: the variants side by side, or the lines of each subject and variant."""
 
+__lazy_modules__ = ["sim.answer.budget.causes"]
+
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -1,10 +1,13 @@
 """Choose the rows of the first table: each traffic class, and whatever else differs or is harmed."""
 
+__lazy_modules__ = ["sim.experiment.verdicts.comparison", "sim.experiment.verdicts.scorecard.verdict"]
+
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import chain
+from typing import TYPE_CHECKING
 
 from sim.answer.budget.rows import is_of_long_run
 from sim.answer.tables.figures import Figure, Figures, distinct_texts
@@ -16,8 +19,10 @@ from sim.engine.measures import MEASURES
 from sim.engine.observed.subjects import Flow
 from sim.experiment.verdicts.comparison import Comparison
 from sim.experiment.verdicts.concerns import NOTABLE_SHARE
-from sim.experiment.verdicts.scorecard.cells import Cell
 from sim.experiment.verdicts.scorecard.verdict import OverallVerdict, without_repeats
+
+if TYPE_CHECKING:
+    from sim.experiment.verdicts.scorecard.cells import Cell
 
 WHOLE_SYSTEM = "whole system"
 MOST_SIDE_BY_SIDE = 3

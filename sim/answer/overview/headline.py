@@ -1,5 +1,14 @@
 """The lines that open the default output, and the headline that every other view takes from them."""
 
+__lazy_modules__ = [
+    "sim.answer.judgements.verdicts",
+    "sim.answer.tables.over_time",
+    "sim.experiment.verdicts.comparison",
+    "sim.experiment.verdicts.robustness",
+    "sim.experiment.verdicts.scorecard.verdict",
+    "sim.scenario.editing.pairing",
+]
+
 from collections.abc import Iterable, Sequence
 from itertools import islice
 from typing import NamedTuple

@@ -1,5 +1,7 @@
 """Assemble the default output for some results, or for a comparison of their variants."""
 
+__lazy_modules__ = ["sim.answer.tables.over_time", "sim.experiment.verdicts.comparison"]
+
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace

@@ -1,5 +1,7 @@
 """The lines that limit what the figures mean: uncertain parameters, warm-ups, unshared work and simplifications."""
 
+__lazy_modules__ = ["sim.answer.findings.unknowns", "sim.experiment.verdicts.comparison", "sim.systems.python.measure"]
+
 from collections.abc import Iterable, Sequence
 
 from sim.answer.findings.filling_caches import FILLING

@@ -1,5 +1,7 @@
 """The lines about resources: each saturated one once, or the busiest one of a healthy system."""
 
+__lazy_modules__ = ["sim.answer.tables.over_time"]
+
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 
 from sim.answer.overview.blocks import Line, labelled

@@ -1,5 +1,7 @@
 """The events of one run as lines. A wave has the events of one kind and origin, from the first to the last."""
 
+__lazy_modules__ = ["sim.answer.overview.server_lists"]
+
 import math
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass

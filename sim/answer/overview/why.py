@@ -1,10 +1,17 @@
 """The table *Why*: where the flows that decide a verdict, or that are harmed, fail or spend their time."""
 
+__lazy_modules__ = [
+    "sim.answer.tables.breakdowns",
+    "sim.answer.tables.over_time",
+    "sim.experiment.verdicts.scorecard.cells",
+    "sim.experiment.verdicts.scorecard.verdict",
+]
+
 import math
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -25,9 +32,11 @@ from sim.experiment.selection.breakdown.cohorts import Cohort
 from sim.experiment.selection.breakdown.rows import Rows
 from sim.experiment.selection.breakdown.sources import Part, PathSource
 from sim.experiment.selection.flows import Users
-from sim.experiment.verdicts.comparison import Comparison
 from sim.experiment.verdicts.scorecard.cells import Cell
 from sim.experiment.verdicts.scorecard.verdict import OverallVerdict
+
+if TYPE_CHECKING:
+    from sim.experiment.verdicts.comparison import Comparison
 
 TITLE = "Why: "
 MOST_ROWS, MOST_ROWS_OF_MANY = 4, 2

@@ -1,5 +1,7 @@
 """The rows of a breakdown as a table of text. The terminal, notebooks, the page and the report all show these."""
 
+__lazy_modules__ = ["sim.accounting.phrases"]
+
 import math
 import re
 from collections.abc import Iterator, Sequence

@@ -1,5 +1,7 @@
 """The flows of some variants, their parts by endpoint and by region, and which of them are harmed."""
 
+__lazy_modules__ = ["sim.experiment.metrics.groups"]
+
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence

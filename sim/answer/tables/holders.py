@@ -1,5 +1,7 @@
 """The flow that holds most of a resource, under the name that the tables give it."""
 
+__lazy_modules__ = ["sim.experiment.selection.holders"]
+
 from collections import Counter
 from typing import NamedTuple
 

@@ -1,5 +1,7 @@
 """The impacts of one incident on each flow and queue that it harmed."""
 
+__lazy_modules__ = ["sim.answer.tables.over_time"]
+
 import math
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass

@@ -1,5 +1,7 @@
 """Word the cost of each incident: the mean over the runs with its range, and when the harm began and ended."""
 
+__lazy_modules__ = ["sim.answer.tables.over_time"]
+
 import math
 from collections.abc import Iterator, Sequence
 from statistics import fmean

@@ -1,5 +1,7 @@
 """The table of resources: every saturated one and the busiest others, ranked."""
 
+__lazy_modules__ = ["sim.answer.tables.calculated_demand"]
+
 import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple

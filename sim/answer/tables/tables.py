@@ -1,5 +1,7 @@
 """The tables of incidents, of the time axis and of resources, for one variant or for several."""
 
+__lazy_modules__ = ["sim.answer.tables.over_time"]
+
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 

@@ -1,5 +1,7 @@
 """Read the faults and the journal of a run as events, and link each state change to its cause."""
 
+__lazy_modules__ = ["sim.systems.failures.impairment", "sim.systems.registries.election"]
+
 import math
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence

@@ -1,5 +1,7 @@
 """Follow the events that some requests met back to their trigger."""
 
+__lazy_modules__ = ["sim.answer.causes.link"]
+
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 

@@ -1,5 +1,7 @@
 """Word the events of a causal chain, with the settings that timed them."""
 
+__lazy_modules__ = ["sim.answer.causes.link", "sim.systems.failures.loss"]
+
 import math
 import re
 from collections.abc import Iterable, Sequence
@@ -91,7 +93,8 @@ class EventText:
         subject = self.names(names, are_at_once=wave[-1].time_s - first.time_s < AT_ONCE_S)
         text = f"{subject} {_inflected(VERBS.get(kind, f'[is|are] {faults[0].condition}'), len(names))}"
         text = {"partition": f"a partition cuts the {subject}", "drain": f"a drain of {subject} begins"}.get(kind, text)
-        if isinstance(faults[0], Loss):  # a message of several packets is more likely to lose one
+        # A message of several packets is more likely to lose one.
+        if faults[0].touches_network and isinstance(faults[0], Loss):
             text = f"{subject} loses {format_share(faults[0].probability, 3)} of its packets"
         episodes = (one for one in self.log.events if one.kind == FAULT and one.component == first.component)
         count = math.ceil(len({one.time_s for one in episodes}) / len({one.time_s for one in wave}))

@@ -1,5 +1,7 @@
 """The timeline of the first request that violates a rule for its business effects."""
 
+__lazy_modules__ = ["sim.answer.causes.link"]
+
 import json
 from collections.abc import Sequence
 from typing import NamedTuple

@@ -8,6 +8,8 @@ A signal handler cannot raise an exception. Instead, growth interrupts the kerne
 run while there is still room.
 """
 
+__lazy_modules__ = ["sim.core.address_space.fault_handler"]
+
 import ctypes
 import gc
 import re

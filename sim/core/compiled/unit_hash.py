@@ -45,10 +45,12 @@ class UnitHasher:
         """Whether all values were of known kinds. If not, no hash will ever be repeated."""
         self._callers: list[FunctionType] = []
         self._types = _type_hasher()
+        self._signatures: dict[tuple[int, ...], tuple[KernelSignature, str]] = {}
 
     def hash_entries(self, entries: Mapping[str, tuple[Callable[..., Any], KernelSignature]], source: bytes) -> str:
         """Return the hash of a unit, given its entry points by symbol, and the source that it was created with."""
         self._types = _type_hasher()  # importing the entry points may have added hints
+        self._signatures.clear()
         parts = [generator_hash(), source.hex()]
         for symbol, (function, signature) in sorted(entries.items()):
             parts += [symbol, self._signature_text(signature), self._value_text(function)]
@@ -80,7 +82,11 @@ class UnitHasher:
         return parts + [(name, self._value_text(_resolve(function, name))) for name in summary.names]
 
     def _signature_text(self, signature: KernelSignature) -> str:
-        return self._mapping_text(vars(signature))
+        """Hundreds of functions share a few signatures. Equal types can differ in alignment, so identity decides."""
+        key = signature.inline, id(signature.result), *map(id, signature.arguments)
+        if key not in self._signatures:
+            self._signatures[key] = signature, self._mapping_text(vars(signature))
+        return self._signatures[key][1]
 
     def _mapping_text(self, values: Mapping[str, object]) -> str:
         return repr([(name, self._value_text(values[name])) for name in sorted(values)])

@@ -1,6 +1,6 @@
 """Distributions of durations and sizes. `sample` and `draw_many` are compiled, and imported on first use."""
 
-__lazy_modules__ = ["sim.core.distributions.sampling"]
+__lazy_modules__ = ["sim.core.distributions.sampling", "sim.core.tables.files"]
 
 from sim.core.distributions.base import DISTRIBUTIONS, Distribution
 from sim.core.distributions.composed import Hyperexponential, Mixture, Scaled, Shifted

@@ -1,5 +1,7 @@
 """Distributions of recorded values, sampled at random or replayed in order."""
 
+__lazy_modules__ = ["sim.core.tables.files"]
+
 import hashlib
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, Self

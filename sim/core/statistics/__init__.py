@@ -1,5 +1,7 @@
 """Estimates with confidence intervals: pure functions over the results of independent replications."""
 
+__lazy_modules__ = ["sim.core.statistics.contrast", "sim.core.statistics.paired", "sim.core.statistics.verdict"]
+
 from sim.core.statistics.availability import availability, burn_rate, nines, upper_bound_without_failures
 from sim.core.statistics.bimodal import two_groups
 from sim.core.statistics.contrast import Contrast

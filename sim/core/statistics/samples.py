@@ -4,6 +4,8 @@ There are three kinds: an average, a quantile pooled over all requests, and a su
 replication.
 """
 
+__lazy_modules__ = ["sim.core.statistics.contrast", "sim.core.statistics.paired"]
+
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace

@@ -1,5 +1,12 @@
 """The fields of requests: values that are read from a trace or drawn, and that processes get as arguments."""
 
+__lazy_modules__ = [
+    "sim.core.tables.cells",
+    "sim.core.tables.files",
+    "sim.core.tables.json_rows",
+    "sim.core.tables.layouts",
+]
+
 import re
 from dataclasses import dataclass
 from pathlib import Path

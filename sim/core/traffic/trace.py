@@ -1,5 +1,7 @@
 """`trace`: arrivals replayed from a recorded file."""
 
+__lazy_modules__ = ["sim.core.tables.files", "sim.core.traffic.clocks"]
+
 import hashlib
 import json
 from collections.abc import Mapping

@@ -1,5 +1,7 @@
 """The start and end times of each occurrence (episode) of a fault."""
 
+__lazy_modules__ = ["sim.engine.lifecycle.recorded_episodes"]
+
 from collections.abc import Iterator
 from itertools import count, takewhile
 

@@ -1,5 +1,7 @@
 """Sets up the kernel's tables for caches of call responses."""
 
+__lazy_modules__ = ["sim.model.steps.commands"]
+
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Any

@@ -1,5 +1,7 @@
 """The state that all stages share while they translate a model into the kernel's tables."""
 
+__lazy_modules__ = ["sim.engine.effects.tables"]
+
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property

@@ -4,6 +4,8 @@ A time is the mean over the events of all runs. An event that was not over when 
 is left out, and a note says so. A total is the mean over the runs, each from time 0.
 """
 
+__lazy_modules__ = ["sim.engine.observed", "sim.engine.observed.control_plane"]
+
 import math
 from collections.abc import Collection, Sequence
 from dataclasses import asdict, dataclass, replace

@@ -1,5 +1,7 @@
 """The cost of instances: their time from start to end, including boot and drain. A crashed instance still costs."""
 
+__lazy_modules__ = ["sim.engine.observed.control_plane"]
+
 import math
 from collections.abc import Sequence
 

@@ -1,5 +1,7 @@
 """The time to recover: from the end of a fault or load spike until errors, latency and queues are back to normal."""
 
+__lazy_modules__ = ["sim.core.statistics.contrast", "sim.core.statistics.paired"]
+
 import math
 from collections import Counter
 from collections.abc import Sequence

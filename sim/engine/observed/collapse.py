@@ -7,6 +7,7 @@ the run is compared with its own start. docs/reference/recovery.md gives the thr
 
 import math
 from collections.abc import Sequence
+from statistics import median
 from typing import NamedTuple
 
 import numpy as np
@@ -248,7 +249,7 @@ def _judge_traffic(run: Run, source: str, incidents: Sequence[Incident], *, is_v
     if incidents:
         if len(before := np.flatnonzero(start_s[1:] <= incidents[0].from_s)):
             normal = float(np.fmax(normal, traffic.good_share(before)))
-            usual_count = min(usual_count, np.median(traffic.finished[before]))  # the first quarter may hold a storm
+            usual_count = min(usual_count, median(traffic.finished[before]))  # the first quarter may hold a storm
         is_large = traffic.stays_below(max(2.0 * normal - 1.0 - LASTING_GAP, normal - STUCK_GAP), [final])
         impacts = (_last_impact(run, name, incidents) for name in names)
         has_dropped = is_large and any(impact and not impact.has_recovered for impact in impacts)

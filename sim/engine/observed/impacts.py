@@ -7,6 +7,7 @@ docs/reference/recovery.md describes it for users.
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
+from statistics import median
 from typing import NamedTuple
 
 import numpy as np
@@ -163,7 +164,7 @@ def flow_impacts(outcomes: Outcomes, incidents: Sequence[Incident], fault_free: 
         return []
     period_s = float(np.diff(edges_s).max())
     earlier_s = outcomes.latency_s[(edges_s[1:] <= incidents[0].from_s) & np.isfinite(outcomes.latency_s)]
-    lead_s = IN_FLIGHT_LATENCIES * (float(np.median(earlier_s)) if len(earlier_s) else period_s)
+    lead_s = IN_FLIGHT_LATENCIES * (median(earlier_s.tolist()) if len(earlier_s) else period_s)
     timeline = Timeline(edges_s, incidents, lead_s)
     is_quiet = timeline.quiet_mask(sum(outcomes.bad.values(), np.zeros(len(items))), items)
     counts = {kind: _BadItems(outcomes, kind, timeline, is_quiet, fault_free) for kind in outcomes.bad}

@@ -1,5 +1,7 @@
 """What calls, stores and daemons have sent over each link and interface, and what still waits there."""
 
+__lazy_modules__ = ["sim.engine.observed.link_usage"]
+
 import json
 from collections import Counter
 from collections.abc import Iterator

@@ -1,5 +1,7 @@
 """The network in the kernel's tables: links, routes and transports."""
 
+__lazy_modules__ = ["sim.engine.tables.bandwidths"]
+
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any

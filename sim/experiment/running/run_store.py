@@ -4,6 +4,8 @@ Each file holds a checksum followed by one serialized run, and no code. Files ar
 recently used are evicted when the store is full. The environment variable DSIM_STORE names another folder, or `off`.
 """
 
+__lazy_modules__ = ["sim.experiment.running.serialization"]
+
 import hashlib
 import os
 import tempfile

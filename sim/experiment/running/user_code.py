@@ -1,5 +1,7 @@
 """Find the code of a program or notebook that models use, and send it to other processes."""
 
+__lazy_modules__ = ["sim.systems.workloads.clients"]
+
 import json
 import os
 import pickle

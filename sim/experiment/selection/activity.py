@@ -4,6 +4,8 @@ The kernel counts the starts and ends of every call for each pair of caller and 
 probes, retries and rare requests, which a sample of traces misses.
 """
 
+__lazy_modules__ = ["sim.engine.observed.link_usage", "sim.experiment.selection.regional_calls"]
+
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass

@@ -73,7 +73,8 @@ def period_edges_s(run: Run) -> np.ndarray:
 def regular_edges_s(run: Run) -> np.ndarray:
     """Return the edges of a run's periods without those that faults and claims have added between its windows."""
     edges_s = period_edges_s(run)
-    is_regular = np.isin(edges_s, run.windows.start_s)
+    starts_s = set(run.windows.start_s.tolist())  # `np.isin` would import `numpy.ma`
+    is_regular = np.array([edge_s in starts_s for edge_s in edges_s.tolist()])
     is_regular[[0, -1]] = True
     return np.asarray(edges_s[is_regular])
 

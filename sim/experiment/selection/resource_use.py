@@ -3,6 +3,8 @@
 A function that takes some instances or nodes returns measures with a row for each.
 """
 
+__lazy_modules__ = ["sim.experiment.selection.link_shares", "sim.experiment.selection.relays"]
+
 from collections.abc import Sequence
 
 import numpy as np

@@ -1,5 +1,7 @@
 """List the limited resources of a variant. Their names follow from the model, never from which member was busiest."""
 
+__lazy_modules__ = ["sim.experiment.selection", "sim.experiment.selection.consumer_use"]
+
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial

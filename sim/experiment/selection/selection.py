@@ -1,5 +1,14 @@
 """`Selection`: some variants, subjects and periods of finished runs, as a table, a plot or a comparison."""
 
+__lazy_modules__ = [
+    "sim.experiment.selection.breakdown.waterfall",
+    "sim.experiment.selection.cause_table",
+    "sim.experiment.selection.restricted_long_run",
+    "sim.experiment.verdicts",
+    "sim.experiment.verdicts.comparison",
+    "sim.experiment.verdicts.differences",
+]
+
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -3,6 +3,8 @@
 docs/reference/resources.md says how each kind is divided.
 """
 
+__lazy_modules__ = ["sim.experiment.selection.routing"]
+
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import NamedTuple

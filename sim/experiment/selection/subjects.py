@@ -1,5 +1,7 @@
 """Find the runs and the subjects that the criteria of a selection mean."""
 
+__lazy_modules__ = ["sim.experiment.selection.components"]
+
 from collections.abc import Iterator
 from dataclasses import replace
 

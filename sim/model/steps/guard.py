@@ -6,6 +6,8 @@ issues no tokens, it accepts every write. A former holder's write after a newer 
 overwritten newer data. The highest token is on disk: it survives crashes and is shared by all instances of a service.
 """
 
+__lazy_modules__ = ["sim.model.checks.events"]
+
 from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any

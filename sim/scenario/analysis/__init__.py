@@ -1,5 +1,11 @@
 """Operational analysis without simulation: demands, utilizations, the bottleneck and the saturation load."""
 
+__lazy_modules__ = [
+    "sim.scenario.analysis.explanation",
+    "sim.scenario.analysis.ranges",
+    "sim.scenario.analysis.variants",
+]
+
 from sim.scenario.analysis.explanation import Explanation
 from sim.scenario.analysis.operational import explain
 from sim.scenario.analysis.ranges import saturation_range

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 import numpy as np
 
@@ -16,13 +16,15 @@ from sim.model.steps.effects.reach import KeysInUse
 from sim.model.steps.held_connection import HeldConnection
 from sim.model.steps.step import EndpointName, Step, calls_in
 from sim.model.steps.transaction import Transaction
-from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import AnalysedCallEdge, HandlerDemand
 from sim.scenario.analysis.latency import UncontendedLatency
 from sim.scenario.analysis.placement import InstanceLocations
 from sim.scenario.analysis.rates import open_rate
 from sim.scenario.analysis.spread import is_hashed
 from sim.scenario.analysis.traffic import TrafficFlows
+
+if TYPE_CHECKING:
+    from sim.scenario.analysis.explanation import StationKind
 
 LISTED_KEYS = 2000
 """Number of keys, counted from the most popular, that are placed one by one. The others are spread evenly."""

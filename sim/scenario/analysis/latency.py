@@ -5,6 +5,8 @@ core or the instance's share of one. A call that fails by design is retried afte
 the balancing policy would at low load.
 """
 
+__lazy_modules__ = ["sim.scenario.analysis.transmission"]
+
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass

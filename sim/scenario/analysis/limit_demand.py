@@ -1,5 +1,7 @@
 """The demand on the limits of servers and stores, and the table of all stations that no load balancer can relieve."""
 
+__lazy_modules__ = ["sim.scenario.analysis.explanation"]
+
 import math
 from collections.abc import Callable, Iterator
 from itertools import product

@@ -98,7 +98,8 @@ def _integration_grid(means: np.ndarray, variances: np.ndarray, flat: np.ndarray
     shapes = means[~flat] ** 2 / variances[~flat]
     end = max([*means[flat], *(special.gammainccinv(shapes, TAIL) * variances[~flat] / means[~flat])])
     jumps = means[flat]
-    return np.unique(np.concatenate([end * np.linspace(0.0, 1.0, POINTS) ** 3, jumps, np.nextafter(jumps, 0.0)]))
+    grid = np.concatenate([end * np.linspace(0.0, 1.0, POINTS) ** 3, jumps, np.nextafter(jumps, 0.0)])
+    return np.unique(grid, return_counts=True)[0]  # without the counts, NumPy would import `numpy.ma`
 
 
 def _gamma_cdf(grid: np.ndarray, mean: float, variance: float, flat: bool, special: Any) -> np.ndarray:

@@ -1,5 +1,14 @@
 """Operational analysis of a model: demands, utilizations, bottleneck and saturation load, without simulating."""
 
+__lazy_modules__ = [
+    "sim.scenario.analysis",
+    "sim.scenario.analysis.discovery_text",
+    "sim.scenario.analysis.explanation",
+    "sim.scenario.analysis.inactive_policies",
+    "sim.scenario.analysis.python_work",
+    "sim.scenario.analysis.sentences",
+]
+
 import math
 from collections.abc import Sequence
 from dataclasses import replace

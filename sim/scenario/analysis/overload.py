@@ -1,5 +1,7 @@
 """Say before a simulation which resources are overloaded even without faults, by operational analysis."""
 
+__lazy_modules__ = ["sim.scenario.analysis.sentences"]
+
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 

@@ -8,6 +8,7 @@ demand, whatever the distributions and the service order.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -18,7 +19,6 @@ from sim.model.limits import LIMITS
 from sim.model.messaging import Consuming
 from sim.model.steps.step import EndpointName
 from sim.scenario.analysis.demand import ModelFlows, StationDemand
-from sim.scenario.analysis.explanation import StationKind
 from sim.scenario.analysis.handlers import HandlerDemand
 from sim.scenario.analysis.latency import UncontendedLatency, disk_busy_s, transfer_s, usable_cores
 from sim.scenario.analysis.limit_demand import busiest_consumer_share, limit_demands
@@ -28,6 +28,9 @@ from sim.scenario.analysis.spread import low_load_instance_shares
 from sim.scenario.analysis.steering import Steering, steering_of
 from sim.scenario.analysis.traffic import TrafficFlows
 from sim.systems.scaling.aws_lambda import REQUESTS_PER_S, function_services
+
+if TYPE_CHECKING:
+    from sim.scenario.analysis.explanation import StationKind
 
 NOWHERE = -1
 ROUNDING = 1e-9

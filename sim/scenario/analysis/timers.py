@@ -3,6 +3,8 @@
 A run records the names of those that acted (`sim.core.timer_names`). The output and `dsim explain` look them up here.
 """
 
+__lazy_modules__ = ["sim.systems.registries.election"]
+
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property

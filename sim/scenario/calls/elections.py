@@ -1,5 +1,7 @@
 """Resolve leader election for services with `leader_elected`."""
 
+__lazy_modules__ = ["sim.systems.registries.election"]
+
 from collections.abc import Iterable, Sequence
 
 from sim.core.words import listed

@@ -1,5 +1,7 @@
 """Find how each cache with a given hit ratio refills after it has lost its entries."""
 
+__lazy_modules__ = ["sim.systems.stores.refills"]
+
 import math
 from collections import defaultdict
 from collections.abc import Sequence

@@ -1,5 +1,7 @@
 """Resolve a network of zones and racks into sites and the links between them."""
 
+__lazy_modules__ = ["sim.scenario.infrastructure.distances"]
+
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 from itertools import product

@@ -1,5 +1,7 @@
 """Create the nodes of each group, and place the instances of services on them."""
 
+__lazy_modules__ = ["sim.systems.stores.placement"]
+
 import math
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence

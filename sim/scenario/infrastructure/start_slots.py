@@ -3,6 +3,8 @@
 A node gets as many slots as the scheduler could ever fill there, so that the plan never decides where a pod runs.
 """
 
+__lazy_modules__ = ["sim.systems.scaling.nodes"]
+
 import math
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence

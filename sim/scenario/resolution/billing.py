@@ -1,5 +1,7 @@
 """Resolve the `Billing` of a model: its node groups, its providers, and the prices that apply to each."""
 
+__lazy_modules__ = ["sim.scenario.resolution.usage_prices", "sim.systems.stores.placement"]
+
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 

@@ -1,5 +1,7 @@
 """Prepare the stores that hold data for the commands of processes."""
 
+__lazy_modules__ = ["sim.engine.processes.store_memory", "sim.model.steps.commands", "sim.systems.data.initial"]
+
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any

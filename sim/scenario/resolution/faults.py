@@ -24,9 +24,7 @@ from sim.systems.failures.chaos import NO_TARGET, ChaosForm, GeneratedFault
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
 from sim.systems.failures.form import RandomFaultForm, ResolvedFault, TargetsForm
-from sim.systems.failures.impairment import Impairment
 from sim.systems.failures.leader import AtLeader
-from sim.systems.failures.links import LinkFault
 from sim.systems.failures.overlaps import DowntimeSchedule, faults_hidden_by_overlap
 from sim.systems.failures.system import FaultTargetIndex
 from sim.systems.registries import REGISTRIES
@@ -153,7 +151,7 @@ def _resolve_failure(
         text = f"there is only one target; write {failure.kind}: as a list, or remove it"
         findings.record_setting_effect(failure, ("common_cause",), is_shared, text)
     for strike in strikes:
-        is_open = isinstance(strike.fault, Impairment | LinkFault | ClockJump) or any_custom([strike.fault])
+        is_open = strike.fault.touches_network or isinstance(strike.fault, ClockJump) or any_custom([strike.fault])
         record = findings.record_visible_effect if is_open and strike.is_felt else findings.record_setting_effect
         record(failure, strike.where, not strike.idle, strike.idle)
     return strikes

@@ -1,5 +1,7 @@
 """Check named keys and the steps `read_model` and `purge` against the rest of the scenario."""
 
+__lazy_modules__ = ["sim.systems.read_models"]
+
 from collections.abc import Sequence
 
 from sim.core.words import listed

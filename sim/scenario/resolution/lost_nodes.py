@@ -3,6 +3,8 @@
 Only then do services need further slots on their other nodes (`sim.scenario.infrastructure.start_slots`).
 """
 
+__lazy_modules__ = ["sim.systems.failures.impairment", "sim.systems.failures.links"]
+
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from math import inf
 
@@ -99,10 +101,12 @@ def _silenced_nodes(fault: Fault, model: Model, registry: Kubernetes | None, nod
         case AtLeader(part=Fault(target_kind="node", takes_down=takes_down)) if takes_down:
             members = [one for one in model.services if one.name == fault.component] or model.services
             yield from (instance.node for service in members for instance in service.all_instances)
-        case Impairment() if registry and fault.harm().get("loss", 0.0) >= CUTTING_LOSS:
+        case _ if registry is None or not fault.touches_network:
+            pass
+        case Impairment() if fault.harm().get("loss", 0.0) >= CUTTING_LOSS:
             everyone = [node.name for node in model.nodes]
             yield from everyone if fault.roles else _cut_off(fault, [nodes[host] for host in registry.hosts])
-        case LinkFault() if registry and (fault.change().get("down") or fault.change().get("loss", 0) >= CUTTING_LOSS):
+        case LinkFault() if fault.change().get("down") or fault.change().get("loss", 0) >= CUTTING_LOSS:
             yield from (node.name for node in model.nodes)
 
 

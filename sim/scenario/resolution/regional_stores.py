@@ -4,6 +4,8 @@ The copies are ordinary stores, so a kind of store needs no code for this. `sim.
 caller its copy.
 """
 
+__lazy_modules__ = ["sim.systems.stores.placement"]
+
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 

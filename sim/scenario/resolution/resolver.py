@@ -1,5 +1,7 @@
 """Resolve the validated form of one variant into a `Model`: check names, apply defaults and place instances."""
 
+__lazy_modules__ = ["sim.systems.speed_variation"]
+
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 

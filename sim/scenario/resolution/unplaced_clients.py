@@ -3,6 +3,8 @@
 This concerns the faults that name such clients, and those with an open end, which stands for all nodes and clients.
 """
 
+__lazy_modules__ = ["sim.systems.failures.impairment", "sim.systems.failures.partition"]
+
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 

@@ -1,5 +1,7 @@
 """Resolve the `workload` of traffic classes."""
 
+__lazy_modules__ = ["sim.systems.data.value_store", "sim.systems.workloads.clients", "sim.systems.workloads.script"]
+
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace

@@ -7,6 +7,8 @@ expect:
   - {variant: two_zones, that: shoppers.p99 < 50% of one_zone, after: 70s}
 """
 
+__lazy_modules__ = ["sim.systems.workloads.clients"]
+
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace

@@ -1,5 +1,7 @@
 """The scenario section `rollouts`: new versions of services, and how they are released."""
 
+__lazy_modules__ = ["sim.systems.rollouts.prometheus"]
+
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Annotated, Any, NamedTuple, cast

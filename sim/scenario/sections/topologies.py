@@ -1,5 +1,7 @@
 """The scenario key `network.topology`: networks that are graphs."""
 
+__lazy_modules__ = ["sim.model.network.graphs", "sim.model.network.other_tools"]
+
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, NamedTuple

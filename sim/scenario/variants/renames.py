@@ -4,6 +4,8 @@ Old names are read like the current ones, with a note; `dsim upgrade` rewrites t
 since files live long.
 """
 
+__lazy_modules__ = ["sim.scenario.yaml.layout"]
+
 import re
 from collections import Counter
 from collections.abc import Iterator, Sequence

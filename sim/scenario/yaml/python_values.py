@@ -1,5 +1,7 @@
 """Convert Python values to what a scenario file would hold. All public functions use this one conversion."""
 
+__lazy_modules__ = ["sim.network", "sim.scenario.yaml.layout", "sim.scenario.yaml.spelling"]
+
 import math
 import os
 import sys

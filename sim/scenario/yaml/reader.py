@@ -4,6 +4,8 @@ The tree is built from the parser's events, not by a loader. So tags construct n
 1.2), an alias counts with its expanded size, and reading stops at the first event that is nested too deeply.
 """
 
+__lazy_modules__ = ["sim.scenario.yaml.spelling"]
+
 import re
 from collections.abc import Iterator
 from functools import lru_cache

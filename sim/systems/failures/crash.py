@@ -5,6 +5,8 @@ Secure Distributed Programming, 2011, section 2.2). A restarted process is ready
 service specifies how it starts.
 """
 
+__lazy_modules__ = ["sim.systems.failures.messages"]
+
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 

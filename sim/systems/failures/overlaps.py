@@ -4,6 +4,8 @@ Other overlaps are allowed: crashes nest (a process is up only when its own cras
 slowdown factors multiply, and impairments add up. Random faults may overlap by chance and are not checked.
 """
 
+__lazy_modules__ = ["sim.systems.failures.link_down", "sim.systems.failures.links"]
+
 from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
@@ -88,14 +90,14 @@ def _scheduled_downtime(fault: Fault) -> _Downtime:
 def _targets_taken_down(fault: Fault) -> Iterator[tuple[str, ...]]:
     if not isinstance(fault.when, Once):
         return
-    if isinstance(fault, LinkDown):
+    if fault.touches_network and isinstance(fault, LinkDown):
         yield from (("link", *pair) for pair in fault.pairs)
     elif fault.kills:
         yield from fault.takes_down
 
 
 def _affected_targets(fault: Fault) -> Iterator[tuple[str, ...]]:
-    if isinstance(fault, LinkFault) and not isinstance(fault, LinkDown):
+    if fault.touches_network and isinstance(fault, LinkFault) and not isinstance(fault, LinkDown):
         yield from (("link", *pair) for pair in fault.pairs)
     yield from (("node", name) for name in fault.nodes)
     yield from (("instance", name) for name in fault.instances)

@@ -3,6 +3,8 @@
 Who has a role is known only when the fault starts. The target stays the same until the fault ends.
 """
 
+__lazy_modules__ = ["sim.systems.registries.election"]
+
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal

@@ -12,6 +12,8 @@ back to them, and the canaries stop.
 With `match` instead of `step` it is an A/B test: exactly the requests with a label go to the canaries.
 """
 
+__lazy_modules__ = ["sim.systems.rollouts.prometheus"]
+
 import math
 import operator
 from typing import TYPE_CHECKING

@@ -1,5 +1,7 @@
 """Give the shard maps to the kernel, change them during a run, and log the counts of incomplete answers."""
 
+__lazy_modules__ = ["sim.systems.sharding.inspection"]
+
 import json
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,5 +1,7 @@
 """Workloads for applications: a bank, limited stock, mutual exclusion, and delivery through a queue."""
 
+__lazy_modules__ = ["sim.systems.workloads.history"]
+
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from numbers import Real

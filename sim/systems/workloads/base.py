@@ -1,5 +1,7 @@
 """The base class of workloads, and their registry."""
 
+__lazy_modules__ = ["sim.systems.workloads.history", "sim.systems.workloads.stored_values"]
+
 from abc import abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace

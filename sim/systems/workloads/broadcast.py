@@ -1,5 +1,7 @@
 """The broadcast workload."""
 
+__lazy_modules__ = ["sim.systems.workloads.history", "sim.systems.workloads.shared_lists"]
+
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property

@@ -1,5 +1,7 @@
 """The counter workload."""
 
+__lazy_modules__ = ["sim.systems.workloads.history"]
+
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from math import gcd

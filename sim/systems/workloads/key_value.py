@@ -1,5 +1,7 @@
 """The key-value workload."""
 
+__lazy_modules__ = ["sim.systems.workloads.history", "sim.systems.workloads.register"]
+
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cached_property

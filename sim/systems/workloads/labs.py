@@ -1,5 +1,7 @@
 """The workloads of the labs `etcd-discovery` and `flash-sale`."""
 
+__lazy_modules__ = ["sim.systems.workloads.history"]
+
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 

@@ -1,5 +1,7 @@
 """The list-append workload, which tests the isolation of transactions."""
 
+__lazy_modules__ = ["sim.systems.workloads", "sim.systems.workloads.history"]
+
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, ClassVar
 

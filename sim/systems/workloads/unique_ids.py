@@ -1,5 +1,7 @@
 """The workload of an id generator."""
 
+__lazy_modules__ = ["sim.systems.workloads.history"]
+
 from collections.abc import Iterator, Mapping, Sequence
 
 from sim.systems.workloads.base import Workload

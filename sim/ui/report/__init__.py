@@ -3,6 +3,8 @@
 `commands` has the output of each command. `plots`, `notebook` and `plain_text` show result objects in Python.
 """
 
+__lazy_modules__ = ["sim.ui.report.commands.comparison", "sim.ui.report.commands.document"]
+
 from sim.ui.report.commands.comparison import comparison_html, print_comparison
 from sim.ui.report.commands.document import comparison_document, document
 from sim.ui.report.commands.summary import print_summary, results_html

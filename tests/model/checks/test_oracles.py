@@ -9,7 +9,7 @@ from random import Random
 
 import pytest
 
-from sim.model.checks import CHECKS
+from sim.model.checks.by_name import CHECKS
 from sim.model.checks.events import (
     GuardedWrite,
     InstanceRegistered,

@@ -5,7 +5,8 @@ from typing import Any
 
 import pytest
 
-from sim.model.checks import CHECKS, raft
+from sim.model.checks import raft
+from sim.model.checks.by_name import CHECKS
 from sim.model.checks.events import LogEntry, MemberRestarted, MemberState
 from sim.model.checks.raft import RaftCheck
 

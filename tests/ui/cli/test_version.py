@@ -1,6 +1,7 @@
 """What commands import: `dsim --version` and `import sim` nothing heavy, `dsim run` nothing that it does not need."""
 
 import ast
+import pickle
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -10,6 +11,7 @@ from pathlib import Path
 import pytest
 
 import sim
+from sim.systems.stores import STORES
 
 HEAVY = ("numba", "numpy", "pandas", "scipy", "simpy", "matplotlib", "pyarrow", "networkx", "pydantic", "rich.progress")
 NOT_FOR_RUNS = (
@@ -25,6 +27,14 @@ NOT_FOR_COMPARISONS = (
     "sim.systems.failures.outages.reader",
 )  # fmt: skip
 """These serve data files, runs of many hours, wide tables and the outlook."""
+NOT_FOR_THE_QUICKSTART = (
+    "numpy.ma", "sim.answer.causes.cause", "sim.engine.daemons", "sim.experiment.store",
+    "sim.experiment.verdicts.comparison", "sim.experiment.verdicts.scorecard.cells", "sim.model.checks.raft",
+    "sim.scenario.analysis.explanation", "sim.systems.failures.impairment", "sim.systems.failures.links",
+    "sim.systems.failures.stress", "sim.systems.registries.eureka", "sim.systems.workloads.history",
+    *(kind.__module__ for kind in STORES.values() if kind.__module__.startswith("sim.")),
+)  # fmt: skip
+"""One variant with a crash needs no store, no other fault, no comparison and no saved results."""
 KNEE = """\
 scenario: knee
 run: {duration: 2s, replications: 2}
@@ -65,6 +75,25 @@ def test_a_run_imports_what_it_needs(flags: list[str], needed: set[str], tmp_pat
     text, loaded = loaded_by(f"sys.argv = {command}\nfrom sim.ui.cli import main\nmain()", NOT_FOR_RUNS)
     assert ("p99" in text) != bool(flags)
     assert loaded == needed
+
+
+@pytest.mark.slow
+def test_a_run_imports_only_what_its_scenario_uses() -> None:
+    assert all(map(find_spec, NOT_FOR_THE_QUICKSTART))
+    command = ["dsim", "run", "quickstart", "--variant", "monolith", "--replications", "1"]
+    text, loaded = loaded_by(f"sys.argv = {command}\nfrom sim.ui.cli import main\nmain()", NOT_FOR_THE_QUICKSTART)
+    assert "app-2 dies" in text
+    assert not loaded
+
+
+@pytest.mark.slow
+def test_a_worker_imports_only_the_store_of_its_model() -> None:
+    """The steps of a cache are registered by its folder, and a model has only their names."""
+    cache = "stores: {cache: memcached}\n" + KNEE.replace("cpu: exponential(8ms)", "steps: [{call: cache.get}]")
+    model = sim.load_text(cache.replace("to: api", "to: api, keys: {user: uniform(9)}"), "a.yaml").resolve("baseline")
+    code = f"import pickle, sim.engine\nprint(sim.engine.simulate(pickle.loads({pickle.dumps(model)!r}), 0).events > 0)"
+    stores = {kind.__module__ for kind in STORES.values()}
+    assert loaded_by(code, sorted(stores)) == ("True", {"sim.systems.stores.memcached"})
 
 
 @pytest.mark.slow

@@ -1,5 +1,7 @@
 """Find the order and the period of a file's rows."""
 
+__lazy_modules__ = ["sim.core.tables.files"]
+
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple

@@ -1,5 +1,7 @@
 """`Breakdown`: where the time of a selection went, and where its failures arose."""
 
+__lazy_modules__ = ["sim.experiment.selection.breakdown.pairs"]
+
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,5 +1,7 @@
 """Find the followed requests of a selection: in the sample that its runs have kept, or by simulating them again."""
 
+__lazy_modules__ = ["sim.experiment.replays.replay"]
+
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import NamedTuple

@@ -1,5 +1,7 @@
 """The output of `dsim run`: the summary of each variant, and with `--full` the details."""
 
+__lazy_modules__ = ["sim.answer.causes.cause"]
+
 import re
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress

@@ -1,5 +1,7 @@
 """Show the chain of events, the reruns and the fixes, in a terminal and in HTML."""
 
+__lazy_modules__ = ["sim.accounting.phrases", "sim.answer.causes.cause", "sim.answer.causes.rerun_results"]
+
 from collections.abc import Collection, Sequence
 from html import escape
 

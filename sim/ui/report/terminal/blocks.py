@@ -1,5 +1,7 @@
 """Render the blocks of the default output for a terminal, a notebook or Markdown."""
 
+__lazy_modules__ = ["sim.core.markdown"]
+
 from collections.abc import Iterable
 from dataclasses import replace
 from html import escape
