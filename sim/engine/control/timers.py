@@ -1,4 +1,4 @@
-"""Timers of daemons: one-shot timers, periodic timers, and periodic requests that are skipped in a steady system.
+"""Timers of daemons: one-shot timers, periodic timers, and requests and loops that a steady system skips.
 
 The time of tick k is computed from k alone, so it is exactly the same whether earlier ticks fired or were skipped.
 """

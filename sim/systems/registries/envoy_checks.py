@@ -7,7 +7,8 @@
 - If too few servers are healthy, the balancer uses them all (panic_threshold.rst in Envoy's documentation).
 
 Checks that only connect to a healthy server run on a fixed schedule, so that they can be skipped while the system is
-quiescent. Their period is the interval with the mean jitter, but without the round trip of a check.
+quiescent. Their period is the interval with the mean jitter, but without the round trip of a check. Those of
+an unhealthy server are skipped too, unless they have jitter.
 
 Not modelled: `no_traffic_interval`, retriable statuses and degraded servers. A server that the registry no longer lists
 is removed at once, as with `ignore_health_on_host_removal`.

@@ -71,7 +71,7 @@ class RaftMember(Daemon):
         self.broken_after_s = group.timers.broken_after_s
         self.group, self.state_machine = group, state_machine
         self.log = cluster.groups.subscribe_to_log(host, self)
-        self._heartbeats = LogHeartbeats(cluster.groups, host, group.resume_heartbeats)
+        self._heartbeats = LogHeartbeats(cluster.groups, host, self._on_overdue)
         self.taken = 0
         """How many of the group's commands the state machine has applied."""
         self.kept["raft"] = HardState()
@@ -219,6 +219,11 @@ class RaftMember(Daemon):
         self.group.resume_member(self.host)
         self._hangs = does
         self.process_ready()
+
+    def _on_overdue(self) -> None:
+        """Resume the heartbeats, whose replies make the log resend, unless only absent followers are overdue."""
+        if any(self.is_overdue(host) for host in self.group.hosts if host not in self.group.absent):
+            self.group.resume_heartbeats()
 
     def caught_up(self, follower: str) -> None:
         if follower == self.raft.transfer_target:

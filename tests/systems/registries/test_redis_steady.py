@@ -6,6 +6,7 @@ import pytest
 from scipy import stats
 
 from sim.engine import Simulation
+from sim.engine.control.steady_groups import SteadyGroup
 from sim.engine.daemons import Daemon
 from sim.scenario import load_text
 from sim.systems.registries.redis.steady import SentinelGroup
@@ -60,4 +61,36 @@ def test_a_failure_is_detected_at_the_same_times_as_with_every_ping(monkeypatch:
     monkeypatch.setattr(SentinelGroup, "begin_steady_period_if_possible", lambda self: None)
     simulated = detection_times_s(range(400, 800))
     assert min(len(skipped), len(simulated)) >= 2 * 400  # a quorum; the third may hear of the failover first
+    assert stats.ks_2samp(skipped, simulated).pvalue > 0.001
+
+
+SECOND_FAULT = """
+scenario: steady
+run: {{duration: 70s, warmup: 0s, drain: 0s}}
+nodes: {{data: {{count: 9}}}}
+network: {{same_zone: {{latency: 0.2ms}}}}
+stores: {{cache: {{redis: {{nodes: data, {settings}}}}}}}
+traffic: {{users: {{to: cache.get, arrivals: poisson(0.01/s)}}}}
+failures: {{replica: {{crash: {replica}, at: 1s, for: 1h}}, primary: {{pause: cache-1, at: 55s, for: 1min}}}}
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "settings, replica",
+    [("replicas: 2, down_after: 2s", "cache-3"), ("shards: 3, replicas: 1, node_timeout: 5s", "cache-5")],
+)
+def test_a_failover_in_a_settled_outage_takes_as_long_as_with_every_ping(
+    settings: str, replica: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    model = load_text(SECOND_FAULT.format(settings=settings, replica=replica), "steady.yaml").resolve("baseline")
+
+    def promotion_times_s(runs: range) -> list[float]:
+        journals = (Simulation(model, replication).run().journal for replication in runs)
+        return [line.time_s for journal in journals for line in journal if line.event == "promoted"]
+
+    skipped = promotion_times_s(range(150))
+    monkeypatch.setattr(SteadyGroup, "begin_steady_period_if_possible", lambda self: None)
+    simulated = promotion_times_s(range(150, 300))
+    assert min(len(skipped), len(simulated)) >= 135  # a split vote delays a failover beyond the run
     assert stats.ks_2samp(skipped, simulated).pvalue > 0.001

@@ -7,11 +7,12 @@ updateRenewsPerMinThreshold, EvictionTask.getCompensationTimeMs), `PeerAwareInst
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple
 
 from sim.core.timer_names import timer_names
 from sim.engine.cluster import Cluster
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import MESSAGE_BYTES, Daemon, RpcResult
 
 if TYPE_CHECKING:
     from sim.systems.registries.eureka import Eureka
@@ -262,14 +263,14 @@ class EurekaServer(Daemon):
 
     def _send_replication_batch(self, peer: str) -> None:
         outbox = self._outboxes[peer]
-        sent = [act for act in outbox if self.clock_s - act.since_s < REPLICATION_EXPIRY_S]
-        outbox[:] = sent
+        outbox[:] = [act for act in outbox if self.clock_s - act.since_s < REPLICATION_EXPIRY_S]
+        sent = [act for act in outbox if act.since_s <= self.clock_s]  # a replay is older than the latest tasks
         if not sent:
             return
 
         def ended(answer: RpcResult) -> None:
             if answer.outcome != "ok" or answer.message.code != 200:
-                self.after(PEER_RETRY_S, self._send_replication_batch, peer)
+                self._retry_replication(peer)
                 return
             del outbox[: outbox.index(sent[-1]) + 1]
             missing = [
@@ -280,6 +281,25 @@ class EurekaServer(Daemon):
                 self.after(BATCH_DELAY_S, self._send_replication_batch, peer)
 
         self.ask(peer, ReplicationBatch(tuple(sent)), ended, PEER_TIMEOUT_S)
+
+    def _retry_replication(self, peer: str) -> None:
+        """Send a batch again. Retries to a dead or unreachable peer are skipped until shortly before the tasks expire.
+
+        A task that is added meanwhile can only prolong the retries.
+        """
+        messages, ends = self.cluster.messages, (self._at, self.cluster.hosts.find_host(peer.partition("/")[0]))
+        expiry_s = self._outboxes[peer][-1].since_s + REPLICATION_EXPIRY_S if self._outboxes[peer] else 0.0
+        until_s = expiry_s - 2.0 * (PEER_TIMEOUT_S + PEER_RETRY_S)
+        timeout_s = self._simulated_s(PEER_TIMEOUT_S)
+        steps_s: Sequence[float] | None = None
+        match messages.steady_outcome(*ends) if self.clock_s < until_s else None:
+            case "timeout":
+                steps_s = [timeout_s]
+            case "refused":
+                steps_s = messages.fixed_round_trip_s(*ends, MESSAGE_BYTES, MESSAGE_BYTES, timeout_s / 2.0)
+        timer = self.repeat_after(PEER_RETRY_S, partial(self._send_replication_batch, peer), steps_s)
+        if timer in self.cluster.quiescence.skipped:
+            self.at_clock(until_s, self.cluster.quiescence.wake, timer)
 
     # Startup
 

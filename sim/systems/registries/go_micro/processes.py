@@ -60,7 +60,8 @@ class MemoryRegistry(Daemon):
         self.last_registered_s = {service: dict(nodes) for service, nodes in self.first.items()} if self.is_old else {}
         """Time of the last registration, by service and node."""
         self._watchers: set[str] = set()
-        self.every(PRUNE_S, self._prune_expired_nodes, PRUNE_S * self.uniform() if self.is_old else PRUNE_S)
+        first_s = PRUNE_S * self.uniform() if self.is_old else PRUNE_S
+        self._pruning = self.every(PRUNE_S, self._prune_expired_nodes, first_s, self._prune_due_s)
 
     def asked(self, sender: str, message: Any, reply: Callable[[Any], None]) -> None:
         match message:
@@ -85,8 +86,14 @@ class MemoryRegistry(Daemon):
         is_new = change.node not in nodes
         nodes[change.node] = self.clock_s
         if is_new:
+            self._pruning.reschedule()
             self.cluster.record(self.settings.name, "registered", change.node)
             self._notify_watchers(change)
+
+    def _prune_due_s(self) -> float:
+        """Return a time just before the next expiry, whatever its rounding."""
+        times_s = (time_s for nodes in self.last_registered_s.values() for time_s in nodes.values())
+        return min(times_s, default=inf) + self.settings.ttl_s - PRUNE_S / 2.0
 
     def _prune_expired_nodes(self) -> None:
         for service, nodes in self.last_registered_s.items():

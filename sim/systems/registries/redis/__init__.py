@@ -100,7 +100,8 @@ class Redis(Registry):
         ledger = WriteLedger()
         servers = tuple(RedisServer(cluster, host, self, ledger, keys) for host in self.hosts)
         sentinels = tuple(Sentinel(cluster, host, self) for host in self.agents)
-        SentinelGroup(cluster, sentinels)
+        if sentinels:
+            SentinelGroup(cluster, sentinels)
         cluster.components[self.name] = RedisDeployment(servers, sentinels)
 
 

@@ -5,15 +5,16 @@ sentinelReconnectInstance, sentinelSendPing, sentinelPingReplyCallback, sentinel
 connections are in whole milliseconds, as `mstime()` gives them.
 """
 
-from abc import ABC, abstractmethod
+from abc import abstractmethod
 from collections import deque
 from collections.abc import Callable
 from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
+from sim.engine.control.steady_groups import SteadyMember
 from sim.engine.control.timers import Timer
-from sim.engine.daemons import Daemon, RpcResult
+from sim.engine.daemons import RpcResult
 from sim.systems.registries.redis.server import CONFIG_BYTES, Info
 
 if TYPE_CHECKING:
@@ -32,11 +33,9 @@ MIN_RECONNECT_MS = 15_000
 COMMAND_TIMEOUT_S = 15.0
 FOREVER_S = 1e8
 MAX_PENDING = 100
-DRAWS_PER_STEADY_PERIOD = 1 << 32
-"""How many of a sentinel's random numbers are reserved for a steady period, whether it is simulated or skipped."""
 
 
-class SentinelEventLoop(Daemon, ABC):
+class SentinelEventLoop(SteadyMember):
     """A single-threaded event loop with a periodic `tick` and a persistent configuration."""
 
     def __init__(self, cluster: Cluster, host: str, name: str) -> None:
@@ -113,20 +112,12 @@ class SentinelEventLoop(Daemon, ABC):
     def is_idle(self) -> bool:
         return not self._is_busy and not self._waiting
 
-    def begin_steady_period(self, *, is_skipped: bool) -> None:
-        """Remember where a steady period begins (`sim.systems.registries.redis.steady`), and stop the timer if it is
-        skipped."""
-        self._before_steady = self._asked, self._drawn
-        if is_skipped and self._timer is not None:
+    def stop_timer(self) -> None:
+        if self._timer is not None:
             self._timer.cancel()
 
     def end_steady_period(self) -> None:
-        """Stop the timer, and discard everything that depends on whether the steady period was skipped."""
-        asked, drawn = self._before_steady
-        self._withdraw_requests(asked)
-        self._drawn = drawn + DRAWS_PER_STEADY_PERIOD
-        if self._timer is not None:
-            self._timer.cancel()
+        super().end_steady_period()
         self._update_time()
 
     def _on_timer(self) -> None:
@@ -169,6 +160,8 @@ class InstanceLink:
 
     def __init__(self, owner: Sentinel, host: str, name: str) -> None:
         self.owner, self.host, self.to = owner, host, f"{host}/{name}"
+        self.peer = owner.cluster.hosts.find_host(host)
+        """The other end. Only the skipping of steady periods reads its state."""
         self.is_connected = False
         self.pending = self._generation = 0
         self.act_ping = owner.ms
@@ -276,18 +269,28 @@ class PeerSentinel(InstanceLink):
 
 
 def draw_phases(sentinel: Sentinel) -> None:
-    """Start a healthy sentinel's timer, and draw the times of its last messages from their stationary distributions."""
+    """Start a steady sentinel's timer, and draw the times of its last messages from their stationary distributions.
+
+    A link to a dead process is dialled again when its next ping is due: twice as often if its machine is silent.
+    """
     now_ms, ping_ms = sentinel.ms, min(sentinel.settings.down_after_ms, PING_MS)
 
     def last_sent_ms(period_ms: int) -> int:
         return now_ms - int((period_ms + MEAN_WAIT_FOR_TICK_MS) * sentinel.uniform())
 
     for link in sentinel.links:
-        link.last_pong = link.last_available = link.last_ping = last_sent_ms(ping_ms)
+        if link.peer.up:
+            link.last_pong = link.last_available = link.last_ping = last_sent_ms(ping_ms)
+            link.act_ping = link.pending = 0
+        else:
+            link.close()
+            retry_ms = PING_MS if link.peer.node_up else ping_ms // 2
+            link.last_ping = last_sent_ms(retry_ms)
+            link.dialled_at = link.last_ping - (PING_MS - retry_ms)
         link.last_hello = last_sent_ms(PUBLISH_MS)
-        link.act_ping = link.pending = 0
     for instance in sentinel.watched.values():
-        instance.info_at = last_sent_ms(INFO_MS)
+        if instance.peer.up:
+            instance.info_at = last_sent_ms(INFO_MS)
     sentinel.ticked_ms = now_ms
     wait_ms = sum(TICK_PERIODS_MS) * sentinel.uniform()  # a random moment of all periods, laid end to end
     for period_ms in TICK_PERIODS_MS:

@@ -96,11 +96,10 @@ class Sentinel(SentinelEventLoop):
 
     @property
     def is_alarmed(self) -> bool:
-        """Whether the sentinel is in TILT mode, suspects a server, or remembers a peer's suspicion or vote."""
+        """Whether the sentinel is in TILT mode, suspects the primary, or remembers a peer's suspicion or vote."""
         if self._tilt_at is not None or self.state != "none" or self.is_objectively_down:
             return True
-        suspects = any(instance.is_down for instance in self.watched.values())
-        return suspects or any(peer.says_down or peer.leader is not None for peer in self.peers.values())
+        return self.master.is_down or any(peer.says_down or peer.leader is not None for peer in self.peers.values())
 
     def config(self) -> tuple[Any, ...]:
         return self.current_primary, self.epoch, self.config_epoch, self.leader, self.leader_epoch

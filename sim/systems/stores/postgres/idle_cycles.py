@@ -37,6 +37,7 @@ class IdleCycles:
         self._cluster, self._data, self._servers, self._members = cluster, data, servers, members
         self._cycles: deque[Cycle] = deque()
         """The cycles that waking would replay; empty unless they are being skipped."""
+        self._last_dropped: Cycle | None = None
         data.before_change = self.resume
 
     def resume(self) -> None:
@@ -67,7 +68,7 @@ class IdleCycles:
         if abs(cycles_per_stream - round(cycles_per_stream)) < ROUNDING_S:
             return False
         self._primary, self._has_writes, self._stride = primary, has_writes, ceil(cycles_per_stream)
-        self._last_dropped: Cycle | None = None
+        self._last_dropped = None
         self._replicas = [member for member in live if member is not primary]
         for replica in self._replicas:
             replica.stop_cycles()

@@ -4,11 +4,13 @@ Follows `cluster_legacy.c` of Redis 7.4; docstrings name the corresponding funct
 all servers and shards; slots and replicas never migrate.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from sim.engine.cluster import Cluster
+from sim.engine.control.steady_groups import SteadyGroup, SteadyMember
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.redis.event_loop import FOREVER_S
 from sim.systems.registries.redis.server import NAME
@@ -45,7 +47,7 @@ class FailoverVoteRequest(NamedTuple):
     shard: int
 
 
-class ClusterServer(RedisStoreServer):
+class ClusterServer(RedisStoreServer, SteadyMember):
     """A server of a Redis Cluster. Its persistent state (`kept`) corresponds to nodes.conf."""
 
     def __init__(self, running: RedisStoreDeployment, host: str, first_primary: str) -> None:
@@ -60,6 +62,7 @@ class ClusterServer(RedisStoreServer):
         self.kept |= {"primaries": tuple((0, name) for name in hosts[:shards]), "epoch": 0, "voted": 0}
         self._is_down = False
         self._cron_timer: PeriodicTimer | None = None
+        self.before_random_ping: Callable[[], None] = lambda: None
 
     @property
     def is_serving(self) -> bool:
@@ -71,9 +74,7 @@ class ClusterServer(RedisStoreServer):
     def started(self) -> None:
         super().started()
         now_s, self._started_s = self.clock_s, self.now
-        self._pong_s = {
-            peer: now_s - self.is_old * self.uniform() * min(len(self.peers), self.timeout_s / 2) for peer in self.peers
-        }
+        self._pong_s = {peer: now_s - self.is_old * self._draw_pong_age_s() for peer in self.peers}
         self._ping_s: dict[str, float] = {}
         """Send time of the oldest unanswered ping, by peer."""
         self._asking, self._held, self._suspected = set[str](), set[str](), set[str]()
@@ -85,6 +86,12 @@ class ClusterServer(RedisStoreServer):
         self._serves_from_s, self._is_down = now_s + WRITABLE_DELAY_S * (not self.is_old), not self.is_old
         for peer in self.peers if self.is_old else ():
             self._open_link(peer)
+        self._start_cron()
+
+    def _draw_pong_age_s(self) -> float:
+        return self.uniform() * min(len(self.peers), self.timeout_s / 2)
+
+    def _start_cron(self) -> None:
         self._next_tick, self._cron_timer = 0, None
         self._cron_timer = self.every(CRON_S, self._cron, CRON_S * self.uniform(), self._cron_due_s)
 
@@ -127,6 +134,9 @@ class ClusterServer(RedisStoreServer):
         self._ticks += 1 + timer.tick - self._next_tick  # idle ticks count, but not those that a pause has swallowed
         self._next_tick = max(timer.tick + 1, timer.next_tick())
         if self._ticks % 10 == 0:
+            self.before_random_ping()
+            if timer.is_cancelled:
+                return
             drawn = [self.peers[int(self.uniform() * len(self.peers))] for _ in range(5)]
             for peer in sorted(
                 (candidate for candidate in drawn if candidate not in self._ping_s), key=self._pong_s.__getitem__
@@ -216,6 +226,37 @@ class ClusterServer(RedisStoreServer):
             self.reconcile()
         self._wake_cron()
 
+    # Steady periods
+
+    def stop_timer(self) -> None:
+        if self._cron_timer is not None:
+            self._cron_timer.cancel()
+
+    def sees_only_dead_replicas(self, dead: set[str]) -> bool:
+        """Return whether this server has marked exactly the dead as failed, and no failover or sync is pending."""
+        knows_dead = self._failed.keys() == self._suspected == dead and dead.isdisjoint(self._shard_primaries())
+        has_links = self._held | dead == set(self.peers)
+        return knows_dead and has_links and not self._is_down and (self.is_primary or self.is_linked)
+
+    @property
+    def awaits_only_failed(self) -> bool:
+        return self._ping_s.keys() == self._failed.keys()
+
+    def redraw_pongs(self) -> None:
+        """Draw the time of each live peer's last pong, take in what it said, and start the timer at a random phase."""
+        self._asking.clear()
+        self._ping_s = {peer: sent_s for peer, sent_s in self._ping_s.items() if peer in self._failed}
+        for peer in (peer for peer in self.peers if peer not in self._failed):
+            self._pong_s[peer] = self.clock_s - self._draw_pong_age_s()
+            self._offsets[peer] = self.running.servers[peer].offset
+            for other in self.peers if peer in self._shard_primaries() else ():
+                if other in self._failed:
+                    self._reports[other][peer] = self._pong_s[peer]
+                else:
+                    self._reports[other].pop(peer, None)
+        self._ticks = int(10 * self.uniform())
+        self._start_cron()
+
     # Elections
 
     def _run_failover_election(self) -> None:
@@ -256,3 +297,23 @@ class ClusterServer(RedisStoreServer):
             self.follow(self.host)
             self._update_state()
             self._broadcast(self._build_gossip(), lambda _: None)
+
+
+class ClusterBus(SteadyGroup[ClusterServer]):
+    """Skips the pings of a Redis Cluster while every shard has a live primary, and all servers know it."""
+
+    def __init__(self, cluster: Cluster, servers: Sequence[ClusterServer]) -> None:
+        super().__init__(cluster, servers, (), servers[0].timeout_s, servers[0].timeout_s)
+        for server in servers:
+            server.before_random_ping = self.begin_steady_period_if_possible
+
+    def do_members_agree(self, live: Sequence[ClusterServer]) -> bool:
+        dead = {server.host for server in self.members if not server.is_up}
+        opinions = {(server.kept["epoch"], server.kept["primaries"]) for server in live}
+        return len(opinions) == 1 and all(server.sees_only_dead_replicas(dead) for server in live)
+
+    def awaits_nothing(self, member: ClusterServer) -> bool:
+        return member.awaits_only_failed
+
+    def redraw(self, member: ClusterServer) -> None:
+        member.redraw_pongs()

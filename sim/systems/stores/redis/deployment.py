@@ -17,7 +17,7 @@ from sim.systems.registries.redis import Redis
 from sim.systems.registries.redis import sentinel as watching
 from sim.systems.registries.redis.server import NAME
 from sim.systems.registries.redis.steady import SentinelGroup
-from sim.systems.stores.redis.bus import ClusterServer
+from sim.systems.stores.redis.bus import ClusterBus, ClusterServer
 from sim.systems.stores.redis.locks import KeyLocks
 from sim.systems.stores.redis.server import RedisStoreServer
 
@@ -60,7 +60,10 @@ class RedisStoreDeployment:
             host: RedisClient(self, host) for host in dict.fromkeys([*cluster.clients_of(settings.name), *lockers])
         }
         sentinels = [PublishingSentinel(self, host) for host in settings.agents]
-        SentinelGroup(cluster, sentinels)
+        if sentinels:
+            SentinelGroup(cluster, sentinels)
+        if bus_members := [server for server in self.servers.values() if isinstance(server, ClusterServer)]:
+            ClusterBus(cluster, bus_members)
         if settings.failover_at_s is not None:
             cluster.env.call_later(settings.failover_at_s, self._fail_over, sentinels)
         cluster.quiescence.listeners.append(self.reconcile_soon)
