@@ -8,7 +8,7 @@ from pathlib import Path
 SOURCE = Path(__file__).parents[2] / "sim"
 PACKAGES = ("kernel", "model", "engine", "systems")
 PERIODIC = re.compile(r"_?every|poll|exchange|repeat|\w*Periodic\w*|\w*[tT]icker")
-ONE_SHOT = re.compile(r"after|call_later|_?call_at|at_clock|schedule_call|timeout|sleep")
+ONE_SHOT = re.compile(r"(repeat_)?after|call_later|_?call_at|at_clock|schedule_call|timeout|sleep")
 PERIOD = re.compile(
     r"(?i)every|interval|period|sweep|beat|_check\b|BALANCE_S|\.flush\b|replica_lag|writer_delay|poll_s"
 )
