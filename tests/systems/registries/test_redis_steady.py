@@ -6,10 +6,10 @@ import pytest
 from scipy import stats
 
 from sim.engine import Simulation
-from sim.engine.control.steady_groups import SteadyGroup
 from sim.engine.daemons import Daemon
 from sim.scenario import load_text
 from sim.systems.registries.redis.steady import SentinelGroup
+from sim.systems.registries.redis.steady_groups import SteadyGroup
 
 SYSTEM = """
 scenario: steady

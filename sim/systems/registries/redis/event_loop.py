@@ -12,10 +12,10 @@ from math import ceil
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.control.steady_groups import SteadyMember
 from sim.engine.control.timers import Timer
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.redis.server import CONFIG_BYTES, Info
+from sim.systems.registries.redis.steady_groups import SteadyMember
 
 if TYPE_CHECKING:
     from sim.systems.registries.redis.sentinel import Sentinel

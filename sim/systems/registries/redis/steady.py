@@ -1,15 +1,15 @@
 """Skip the pings, INFO requests and hello messages of Redis sentinels while they agree and the primary is healthy.
 
-Replicas and sentinels may be dead. `sim.engine.control.steady_groups` has the method.
+Replicas and sentinels may be dead. `sim.systems.registries.redis.steady_groups` has the method.
 """
 
 from collections.abc import Sequence
 
 from sim.engine.cluster import Cluster
-from sim.engine.control.steady_groups import SteadyGroup
 from sim.systems.registries.redis.event_loop import COMMAND_TIMEOUT_S, MonitoredServer, draw_phases
 from sim.systems.registries.redis.sentinel import Sentinel
 from sim.systems.registries.redis.server import Info
+from sim.systems.registries.redis.steady_groups import SteadyGroup
 
 
 class SentinelGroup(SteadyGroup[Sentinel]):

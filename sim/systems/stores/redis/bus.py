@@ -10,10 +10,10 @@ from math import inf
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from sim.engine.cluster import Cluster
-from sim.engine.control.steady_groups import SteadyGroup, SteadyMember
 from sim.engine.daemons import RpcResult
 from sim.systems.registries.redis.event_loop import FOREVER_S
 from sim.systems.registries.redis.server import NAME
+from sim.systems.registries.redis.steady_groups import SteadyGroup, SteadyMember
 from sim.systems.stores.redis.server import RedisStoreServer
 
 if TYPE_CHECKING:
