@@ -14,9 +14,9 @@ many control messages. With these, the young generation is collected less often,
 def prepare_for_imports() -> None:
     """Prepare the process for its imports, which create 200,000 objects and no garbage.
 
-    The garbage collector stays off until `enable_garbage_collector` is called, and skips its final pass at exit.
+    The garbage collector hardly runs until `enable_garbage_collector` is called, and skips its final pass at exit.
     """
-    gc.disable()
+    gc.set_threshold(1_000_000)
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # its idle threads spin, and runs are spread over processes
     os.environ.setdefault("PYDANTIC_DISABLE_PLUGINS", "1")  # looking for them reads every installed package
     if process_limits():

@@ -39,12 +39,13 @@ def progress_and_executor(
     stage: CommandStage, given: RunOptions
 ) -> Iterator[tuple[Callable[[Progress], None], Executor | None]]:
     """Yield a progress callback, which also checks for Ctrl-C, and the cluster's executor or None."""
-    enable_garbage_collector()
     signs = count()
 
     def progress(reached: Progress) -> None:
-        if next(signs):  # the first comes before anything is compiled
+        if sign := next(signs):  # the first comes before anything is compiled
             stage.mark_simulation_started()
+        if sign == 1:  # the engine has been imported
+            enable_garbage_collector()
         interrupts.check()
         bar(reached)
 
