@@ -5,6 +5,7 @@ __lazy_modules__ = [
     "sim.experiment.metrics.flows",
     "sim.experiment.replays.replay",
     "sim.experiment.selection.resource_table",
+    "sim.experiment.storage",
     "sim.experiment.verdicts.comparison",
     "sim.experiment.verdicts.differences",
 ]

@@ -11,6 +11,8 @@ import pytest
 from sim.core.kind_table import KindTable, imported_kinds
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
 from sim.systems.stores import STORES
 from tests.tidy.sources import modules
 
@@ -22,6 +24,7 @@ TABLE[__name__] = kind = {"is_complete": False}
 time.sleep(0.05)
 kind["is_complete"] = True
 """
+FOLDERS = "failures", "registries", "rollouts", "scaling", "stores"
 NAMES = "square", "circle"
 
 
@@ -61,9 +64,9 @@ def test_a_thread_waits_for_the_import_of_another(table: KindTable[dict[str, boo
 
 def test_each_built_in_kind_is_declared_with_its_module() -> None:
     for name in modules():
-        if name.rpartition(".")[0] in ("sim.systems.failures", "sim.systems.registries", "sim.systems.stores"):
+        if name.rpartition(".")[0].removeprefix("sim.systems.") in FOLDERS:
             __import__(name)
-    for kinds in FAULT_FORMS, REGISTRIES, STORES:
+    for kinds in FAULT_FORMS, REGISTRIES, SCALERS, STORES, STRATEGIES:
         defined = {name: kind.__module__ for name, kind in kinds.items() if kind.__module__.startswith("sim.")}
-        built_in = {name: module for name, module in defined.items() if module != "sim.systems.python.fault"}
+        built_in = {name: module for name, module in defined.items() if not module.startswith("sim.systems.python.")}
         assert built_in == {name: kinds._modules[name] for name in built_in}

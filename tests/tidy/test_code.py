@@ -7,6 +7,8 @@ from pathlib import Path
 from sim.importers.formats import FORMATS
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.registries import REGISTRIES
+from sim.systems.rollouts import STRATEGIES
+from sim.systems.scaling import SCALERS
 from sim.systems.stores import STORES
 from sim.ui.cli.commands import COMMANDS
 from tests.tidy.sources import imports_of, modules, name_of, nodes_of, project_files, python_files, tree_of
@@ -146,7 +148,8 @@ def test_no_module_is_dead() -> None:
     used |= {name.rpartition(".")[0] for name in used}
     whole = {name for name, path in modules().items() if "import_all_modules(__name__)" in path.read_text("utf-8")}
     used |= {name for name in modules() if name.rpartition(".")[0] in whole}
-    used |= {kind.__module__ for table in (FAULT_FORMS, REGISTRIES, STORES) for kind in table.values()}
+    tables = FAULT_FORMS, REGISTRIES, SCALERS, STORES, STRATEGIES
+    used |= {kind.__module__ for table in tables for kind in table.values()}
     used |= {f"sim.ui.cli.{module}" for module, _ in COMMANDS.values()}
     used |= {f"sim.importers.{row.module}" for row in FORMATS}
     dead = sorted(set(modules()) - used - packages - ENTRIES)

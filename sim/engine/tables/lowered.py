@@ -1,5 +1,7 @@
 """The kernel's tables for one replication, with the names of their rows."""
 
+__lazy_modules__ = ["sim.engine.tables.subnets"]
+
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property

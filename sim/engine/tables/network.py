@@ -1,6 +1,6 @@
 """The network in the kernel's tables: links, routes and transports."""
 
-__lazy_modules__ = ["sim.engine.tables.bandwidths"]
+__lazy_modules__ = ["sim.engine.tables.bandwidths", "sim.model.network.routes"]
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field

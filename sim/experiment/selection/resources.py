@@ -1,6 +1,10 @@
 """List the limited resources of a variant. Their names follow from the model, never from which member was busiest."""
 
-__lazy_modules__ = ["sim.experiment.selection", "sim.experiment.selection.consumer_use"]
+__lazy_modules__ = [
+    "sim.experiment.selection",
+    "sim.experiment.selection.accept_queues",
+    "sim.experiment.selection.consumer_use",
+]
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace

@@ -4,6 +4,7 @@ __lazy_modules__ = [
     "sim.experiment.selection.breakdown.waterfall",
     "sim.experiment.selection.cause_table",
     "sim.experiment.selection.restricted_long_run",
+    "sim.experiment.storage.tables",
     "sim.experiment.verdicts",
     "sim.experiment.verdicts.comparison",
     "sim.experiment.verdicts.differences",

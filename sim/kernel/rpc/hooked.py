@@ -6,7 +6,7 @@ inputs by the names of its parameters.
 
 import inspect
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, MutableMapping
 from dis import get_instructions
 from functools import lru_cache
 from pathlib import Path
@@ -226,7 +226,7 @@ def _record_type(fields: dict[str, str]) -> np.dtype[Any]:
     return _cached_row(*(fields or {"unused": "i8"}).items())
 
 
-def register_hook_plugin[Kind: type[HookPlugin]](kind: Kind, into: dict[str, Kind]) -> Kind:
+def register_hook_plugin[Kind: type[HookPlugin]](kind: Kind, into: MutableMapping[str, Kind]) -> Kind:
     """Validate a class and register it in `into` under its name. Raise PluginError if it is invalid."""
     where = f"{kind.noun} {kind.__name__}"
     if not getattr(kind, "name", "").partition("@")[0].isidentifier():

@@ -4,6 +4,8 @@ In a topology, each switch splits the traffic evenly over its equally short next
 each *position*, a site together with a destination, so it does not grow with the number of paths.
 """
 
+__lazy_modules__ = ["sim.model.network.routes"]
+
 from collections.abc import Sequence
 
 import numpy as np

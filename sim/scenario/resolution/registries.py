@@ -1,6 +1,10 @@
 """Resolve service discovery and built-in stores: `registry`, `stores`, `invariants` and `health`."""
 
-__lazy_modules__ = ["sim.systems.registries.kubernetes.kubelets", "sim.systems.registries.static"]
+__lazy_modules__ = [
+    "sim.systems.registries.kubernetes.kubelets",
+    "sim.systems.registries.kubernetes.names",
+    "sim.systems.registries.static",
+]
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,5 +1,7 @@
 """The scenario keys `network.locations` and `network.matrix`."""
 
+__lazy_modules__ = ["sim.model.network.attributes"]
+
 from collections.abc import Mapping
 from typing import Annotated, Any
 

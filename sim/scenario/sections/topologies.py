@@ -1,6 +1,12 @@
 """The scenario key `network.topology`: networks that are graphs."""
 
-__lazy_modules__ = ["sim.model.network.graphs", "sim.model.network.other_tools"]
+__lazy_modules__ = [
+    "sim.model.network.attributes",
+    "sim.model.network.graphs",
+    "sim.model.network.maps",
+    "sim.model.network.other_tools",
+    "sim.network",
+]
 
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from sim.core.errors import PluginError
+from sim.core.kind_table import KindTable
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
 
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.engine.lifecycle.pods import Pod
 
-STRATEGIES: dict[str, type[Strategy]] = {}
+STRATEGIES: KindTable[type[Strategy]] = KindTable()
 ROLLOUTS = "rollouts"
 """The component name under which rollout events appear in the run's event log."""
 _ACTIVE = "rollouts in progress"

@@ -15,6 +15,8 @@ Departures: no limit on the scaling rate (1,000 instances in 10 s), and an attem
 With `per: region`, callers move to another region as soon as all hosts of their nearest one are down.
 """
 
+__lazy_modules__ = ["sim.systems.scaling.backlog"]
+
 from collections.abc import Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any

@@ -1,11 +1,14 @@
 """Base class and registry of autoscalers."""
 
+__lazy_modules__ = ["sim.systems.scaling.backlog"]
+
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
 from sim.core.compiled.draws import draw, stream_key
 from sim.core.errors import PluginError
+from sim.core.kind_table import KindTable
 from sim.core.parameters import Parameter
 from sim.kernel.rpc.hooked import HookPlugin, register_hook_plugin
 from sim.model import Component, PluginChoice, Service
@@ -18,7 +21,7 @@ if TYPE_CHECKING:
     from sim.engine.cluster import Cluster
     from sim.model.messaging import Consumption
 
-SCALERS: dict[str, type[Scaler]] = {}
+SCALERS: KindTable[type[Scaler]] = KindTable()
 _PER = Parameter(
     "word",
     "`region`: each region has its own autoscaler, with its own `min` and `max`",

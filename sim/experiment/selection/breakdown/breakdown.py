@@ -1,6 +1,6 @@
 """`Breakdown`: where the time of a selection went, and where its failures arose."""
 
-__lazy_modules__ = ["sim.experiment.selection.breakdown.pairs"]
+__lazy_modules__ = ["sim.experiment.selection.breakdown.pairs", "sim.experiment.storage.tables"]
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
