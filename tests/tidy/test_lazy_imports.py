@@ -5,8 +5,6 @@ import subprocess
 import sys
 from collections.abc import Iterable
 
-import pytest
-
 from sim.ui.site.runtime import UNUSED_PARTS_OF_DSIM
 from tests.tidy.sources import modules, tree_of
 
@@ -54,7 +52,6 @@ def test_a_site_can_import_all_lazy_modules_at_once() -> None:
     assert import_eagerly(["sim.ui.site.worker", *shipped], EXTRAS + NOT_ON_A_SITE) == ""
 
 
-@pytest.mark.slow
 def test_the_commands_need_no_extra_without_lazy_imports() -> None:
     assert import_eagerly([name for name in lazy_declarations() if name.startswith("sim.ui.cli.")], EXTRAS) == ""
 
