@@ -9,13 +9,13 @@ from sim.core.distributions import DISTRIBUTIONS
 from sim.model import Fault, Once
 from sim.model.forms import STEP_FORMS
 from sim.scenario import load_text
-from sim.systems import failures
 from sim.systems.failures.form import FAULT_FORMS
+from tests.systems.failures.kinds import fault_classes
 
 
 def test_registered_kinds_are_fully_implemented() -> None:
     assert sim.model.steps.KINDS and load_text
-    faults = [kind for kind in vars(failures).values() if inspect.isclass(kind) and issubclass(kind, Fault)]
+    faults = list(fault_classes().values())
     kinds = [*DISTRIBUTIONS.values(), *STEP_FORMS.values(), *FAULT_FORMS.values(), *faults]
     assert len(kinds) > 25
     assert [kind.__name__ for kind in kinds if inspect.isabstract(kind)] == []

@@ -16,8 +16,8 @@ from sim.model.steps.io import Io
 from sim.model.steps.parallel import Parallel
 from sim.model.steps.repeat import Repeat
 from sim.scenario import Scenario, load_text
-from sim.systems import failures
 from tests.scenario.files.texts import CLAIM, VALID, texts
+from tests.systems.failures.kinds import fault_classes
 
 pytestmark = pytest.mark.quick
 
@@ -37,7 +37,8 @@ def vocabulary(scenario: Scenario) -> dict[str, Any]:
         return (endpoints[0] if endpoint is None else named(endpoints, endpoint)).steps
 
     return {
-        **{name: getattr(module, name) for module in (model, failures) for name in dir(module) if name[0].isupper()},
+        **{name: getattr(model, name) for name in dir(model) if name[0].isupper()},
+        **fault_classes(),
         **{thing.__name__: thing for thing in STEPS},
         "m": m,
         "scenario": scenario,

@@ -19,11 +19,11 @@ from sim.model.forms import STEP_FORMS
 from sim.scenario import load, load_text
 from sim.scenario.gallery import gallery_scenarios
 from sim.scenario.resolved import model_to_plain_data, model_to_yaml
-from sim.systems import failures
 from sim.systems.failures import FAULT_FORMS
 from sim.systems.failures.clock_jump import ClockJump
 from sim.systems.failures.common_cause import Together
 from tests.scenario.files.texts import VALID, data_of, texts
+from tests.systems.failures.kinds import fault_classes
 
 
 @cache
@@ -67,7 +67,8 @@ def test_the_valid_scenarios_cover_every_model_class() -> None:
     seen = {type(thing) for model in models() for thing in objects_in(model)}
     declared = {cls for cls in vars(machine).values() if inspect.isclass(cls) and dataclasses.is_dataclass(cls)}
     declared = {cls for cls in declared if cls.__module__ == "sim.model"} - {Fault}
-    declared |= {kind for kind in vars(failures).values() if inspect.isclass(kind) and issubclass(kind, Fault)}
+    of_processes = "ClockDrift", "Duplicate", "Intercept", "Reorder"  # these scenarios have no process
+    declared |= {kind for name, kind in fault_classes().items() if name not in of_processes}
     declared |= set(DISTRIBUTIONS.values())
     declared -= {ClockJump, Together, ClientGroup}
     assert declared | set(ARRIVALS.values()) <= seen, declared - seen
