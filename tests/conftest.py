@@ -102,7 +102,9 @@ def _restore_registrations() -> Iterator[None]:
     for registry, before in known:
         if registry != before:
             for name in registry.keys() - before.keys():
-                del registry[name]
+                # A store registers its steps when it is first imported, which will not happen again.
+                if not (registry is STEPS and registry[name].__module__.startswith("sim.systems.stores.")):
+                    del registry[name]
             registry.update(before)
 
 
