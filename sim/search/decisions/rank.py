@@ -47,6 +47,8 @@ FRACTIONAL_KEYS = frozenset({"cores", "request", "limit", "speed", "factor"})
 PAIRED_RUNS = 4
 MIN_CANDIDATES = 5
 MAX_TRAJECTORIES = 10
+MIN_ALIKE = 4
+"""From this many parts with the same setting on, one resolved model checks the changed values of all of them."""
 NUMBER = re.compile(r"(?<![\w.@-])[0-9]+(?:\.[0-9]+)?(?=[a-zA-Zµ%/]*(?:[\s,)/]|$))")
 
 
@@ -134,6 +136,8 @@ class _SensitivityStudy:
     """The latest absolute change per 10 % of each number that the screening has reached."""
     has_rare_faults: bool = False
     """Whether the metric is an availability, and the runs of the file's design see too few faults to measure it."""
+    _valid_together: set[tuple[str, str]] = field(default_factory=set)
+    """The keys and changed values that are valid beside the same change of all other such parts."""
 
     def values(
         self,
@@ -166,29 +170,39 @@ class _SensitivityStudy:
         """Yield each number of the file that has a valid neighbour."""
         tree = LintedSystem(self.scenario, self.variant, "").yaml_tree
         sections = (*SECTIONS, "prices") if self.measure.is_cost else SECTIONS
-        for key, text in (pair for name in sections if name in tree for pair in _scalars(tree[name], name)):
+        scalars = [pair for name in sections if name in tree for pair in _scalars(tree[name], name)]
+        self._check_together(scalars)
+        for key, text in scalars:
             self.budget.progress(f"checking {key}")
-            if match := NUMBER.search(text):
-                yield from self._factor_of(key, text, match)
+            yield from self._factor_of(key, text)
 
-    def _factor_of(self, key: str, text: str, match: re.Match[str]) -> Iterator[Factor]:
-        own = float(match[0])
-        is_count = "." not in match[0] and not re.match(r"[a-zA-Zµ%/]", text[match.end() :])
-        amounts = [own * (1.0 - STEP), own * (1.0 + STEP)]
-        if is_count and key.rpartition(".")[2] not in FRACTIONAL_KEYS:  # one less of a small count is no small step
-            amounts = [math.ceil(amounts[0] - 1e-9), max(math.floor(amounts[1] + 1e-9), own + 1)]
-        ends = [self._valid_end(key, text, match, amount) for amount in amounts]
-        if is_count and ends[0] == ends[1]:
-            ends[0] = self._valid_end(key, text, match, own - 1)
+    def _check_together(self, scalars: Sequence[tuple[str, str]]) -> None:
+        """Check the same step of the same setting in many parts at once. A model for each would take quadratic time."""
+        alike: dict[tuple[int | str, ...], dict[str, str]] = {}
+        for key, text in scalars:
+            if match := NUMBER.search(text):
+                section, *path = key.split(".")
+                for side, amount in enumerate(_neighbours(key, match)):
+                    if changed := _with_amount(match, amount):
+                        alike.setdefault((side, section, *path[1:]), {})[key] = changed
+        for overrides in alike.values():
+            if len(overrides) >= MIN_ALIKE and self._resolve(overrides) is not None:
+                self._valid_together.update(overrides.items())
+
+    def _factor_of(self, key: str, text: str) -> Iterator[Factor]:
+        if not (match := NUMBER.search(text)):
+            return
+        ends = [self._valid_end(key, match, amount) for amount in _neighbours(key, match)]
+        if _is_count(match) and ends[0] == ends[1]:
+            ends[0] = self._valid_end(key, match, float(match[0]) - 1)
         if ends[0] != ends[1]:
             yield Factor(key, text, ends[0][1], ends[1][1], math.log(ends[1][0] / ends[0][0]))
 
-    def _valid_end(self, key: str, text: str, match: re.Match[str], amount: float) -> tuple[float, str]:
+    def _valid_end(self, key: str, match: re.Match[str], amount: float) -> tuple[float, str]:
         """Return an amount and the text that has it in place of the file's number; if invalid, the file's own."""
-        own = float(match[0])
-        changed = f"{text[: match.start()]}{amount:.9f}".rstrip("0").rstrip(".") + text[match.end() :]
-        is_valid = own > 0.0 and amount > 0.0 and amount != own and self._resolve({key: changed}) is not None
-        return (amount, changed) if is_valid else (own, text)
+        changed = _with_amount(match, amount)
+        is_valid = changed and ((key, changed) in self._valid_together or self._resolve({key: changed}) is not None)
+        return (amount, changed) if is_valid else (float(match[0]), match.string)
 
     def _resolve(self, overrides: Mapping[str, str]) -> Model | None:
         with suppress(ScenarioErrors):
@@ -245,6 +259,9 @@ class _SensitivityStudy:
     def effects(self, factors: Sequence[Factor]) -> tuple[NumberEffect, ...]:
         """Return the effects of as many of the first factors as the budget allows, the largest first."""
         factors = factors[: self.budget.left // (2 * PAIRED_RUNS)]
+        if self._valid_together:  # these values are now applied alone
+            self._valid_together.clear()
+            factors = [checked for factor in factors for checked in self._factor_of(factor.key, factor.own)]
         self.budget.activity = f"measuring {len(factors)} numbers"
         models = [self.scenario.resolve(self.variant, {f.key: text}) for f in factors for text in (f.low, f.high)]
         rows: dict[int, np.ndarray] = {}
@@ -307,6 +324,26 @@ def _paired_change(low: np.ndarray, high: np.ndarray, scale: float = 1.0) -> Est
         sign = 1.0 if np.isinf(high).sum() >= np.isinf(low).sum() else -1.0
         return Estimate(sign * math.inf, reason="the metric is infinite in some runs")
     return mean_estimate((scale * (high - low)).tolist())
+
+
+def _is_count(number: re.Match[str]) -> bool:
+    return "." not in number[0] and not re.match(r"[a-zA-Zµ%/]", number.string[number.end() :])
+
+
+def _neighbours(key: str, number: re.Match[str]) -> tuple[float, float]:
+    """Return the amounts one step below and above a number. One less of a small count is no small step."""
+    own = float(number[0])
+    low, high = own * (1.0 - STEP), own * (1.0 + STEP)
+    if _is_count(number) and key.rpartition(".")[2] not in FRACTIONAL_KEYS:
+        return math.ceil(low - 1e-9), max(math.floor(high + 1e-9), own + 1)
+    return low, high
+
+
+def _with_amount(number: re.Match[str], amount: float) -> str:
+    """Return a number's text with another amount, or "" unless the two differ and are positive."""
+    own, text = float(number[0]), number.string
+    changed = f"{text[: number.start()]}{amount:.9f}".rstrip("0").rstrip(".") + text[number.end() :]
+    return changed if own > 0.0 and amount > 0.0 and amount != own else ""
 
 
 def _scalars(node: Any, key: str) -> Iterator[tuple[str, str]]:

@@ -7,6 +7,7 @@ import pytest
 
 import sim
 from sim.core.errors import DsimError
+from sim.search.decisions import rank as ranking
 from tests.ui.cli.command import Command
 
 TANDEM = """\
@@ -65,3 +66,18 @@ def test_a_budget_that_is_too_small_gives_no_ranking():
 def test_an_unusable_metric(metric, message):
     with pytest.raises(DsimError, match=message):
         rank(TANDEM.replace("100s", "10s"), metric)
+
+
+@pytest.mark.slow
+def test_alike_settings_are_checked_together(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The ranking is the same as with one resolved model for each changed value."""
+    services = {f"s{number}": {"instances": 2, "cpu": f"{number + 1}ms"} for number in range(8)}
+    traffic = {"users": {"to": dict.fromkeys(services, 1), "arrivals": "poisson(50/s)"}}
+    scenario = sim.load({"run": {"duration": "2s", "warmup": "0s"}, "services": services, "traffic": traffic})
+    checked, resolve = [], ranking._SensitivityStudy._resolve
+    monkeypatch.setattr(ranking._SensitivityStudy, "_resolve", lambda *given: checked.append(given) or resolve(*given))
+    together = sim.rank(scenario, "mean", budget=64, workers=1)
+    count = len(checked)
+    monkeypatch.setattr(ranking, "MIN_ALIKE", len(services) + 1)
+    assert together.effects and together.effects == sim.rank(scenario, "mean", budget=64, workers=1).effects
+    assert count < len(checked) - count
