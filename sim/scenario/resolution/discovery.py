@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from sim.core.recent import RecentValues
 from sim.model import HealthCheck
 from sim.scenario.sections.document import ScenarioForm
 from sim.scenario.sections.machines import DEFAULT_ZONE
@@ -19,6 +20,8 @@ DEFAULT_ENTRY_DNS = Dns.made("go-1.22", {"health": CHECKED}, version="go-1.22")
 """The DNS through which users find their service if no registry is declared for it."""
 CALL_KEYS = ("call", "calls", "scatter", "broadcast", "to", "origin")
 """The keys of a service whose values, or whose own keys, name its callees."""
+_RECENT_ENTRIES = RecentValues[set[str]](16)
+"""One resolution asks a dozen times for the entry services, which takes a walk through the whole file."""
 
 
 @dataclass(slots=True)
@@ -71,6 +74,10 @@ def public_entries(form: ScenarioForm) -> set[str]:
 
 
 def _entries_in_default_dns(form: ScenarioForm) -> set[str]:
+    return _RECENT_ENTRIES.get(form, "default DNS", lambda: _find_entries_in_default_dns(form))
+
+
+def _find_entries_in_default_dns(form: ScenarioForm) -> set[str]:
     """Return the services that users and providers find through DNS, although the scenario does not say so.
 
     These callers are outside the system, and so are no clients of a registry such as etcd. Such a registry lists an
@@ -106,15 +113,15 @@ def _called_by_traffic(form: ScenarioForm, *, from_outside: bool) -> set[str]:
 
     Traffic is inside if it is placed beside a service, unless it calls a proxy.
     """
-    called, zones = set(), _zones_with_services(form)
+    zones = _zones_with_services(form)
+    from_beside, from_afar = set[str](), set[str]()
     for source in form.traffic.values():
         if source.from_ is None or not source.from_.region:
             is_beside = _is_beside_a_service(form.traffic.get(source.over or "", source), zones)
-            for name in _services_named(form, {reference.partition(".")[0] for reference in source.to}):
-                is_outside = not is_beside or form.services[name].forwards_sizes
-                if is_outside == from_outside:
-                    called.add(name)
-    return called
+            (from_beside if is_beside else from_afar).update(reference.partition(".")[0] for reference in source.to)
+    beside = _services_named(form, from_beside)
+    proxies = {name for name in beside if form.services[name].forwards_sizes}
+    return proxies | _services_named(form, from_afar) if from_outside else beside - proxies
 
 
 def _is_beside_a_service(source: TrafficForm, zones: Collection[str]) -> bool:
