@@ -26,6 +26,7 @@ def lag(results: Results) -> style.Picture:
     figure = style.new_figure(figsize=(style.WIDTH_IN, AROUND_IN + ROW_IN * len(found)), layout="constrained")
     grid = figure.subplots(len(found), 2, squeeze=False, sharex=True, sharey="col")
     until_s = max(run.duration_s for run in results.runs)
+    grid[0][0].set_xlim(0, until_s)  # first, or Matplotlib rescales all shared axes for each one that is drawn
     for panels, (variant, queue) in zip(grid, found, strict=True):
         runs = results.of(variant)
         windows = scope_outcome_windows(runs[0], "source", results.sources[0])
@@ -35,13 +36,13 @@ def lag(results: Results) -> style.Picture:
             mean = _mean_queue_series(runs, queue, level)
             axes.plot((windows.start_s + windows.end_s)[: len(mean)] / 2, mean, color=style.SLOW, linewidth=2.0)
             axes.set_ylabel(name)
-            axes.set_ylim(bottom=0)
+            if axes.get_autoscaley_on():  # the rows share their limits
+                axes.set_ylim(bottom=0)
             shade_warmup_and_faults(axes, runs[0].warmup_s, until_s, faults)
         most_s = float(_mean_queue_series(runs, queue, oldest_message_s).max())
         label = variant if len(queues_in(runs[0])) == 1 else f"{variant}, {queue}"
         behind = f"up to {format_quantity(most_s, 'time')}" if most_s > 0.0 else "never"
         panels[0].set_title(f"{label}: {behind} behind")
-    grid[0][0].set_xlim(0, until_s)
     for axes in grid[-1]:
         style.set_time_axis(axes, until_s)
     style.draw_legend(figure, results.title, [])

@@ -74,6 +74,12 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
     grid = figure.subplots(len(all_series), 3 if has_hours else 2, squeeze=False, sharex=True, sharey="col")
     longest_s = max(float(entry.drawn_s[np.isfinite(entry.drawn_s)].max(initial=1e-6)) for _, entry in all_series)
     until_s = max(run.duration_s for _, series in all_series for run in series.group.runs)
+    # Limits come first. Matplotlib otherwise rescales all shared axes for each one that is drawn, in cubic time.
+    grid[0][0].set_xlim(0, until_s)
+    grid[0][0].set_ylim(
+        0, 1.2 * max(float(np.nansum(series.rates, axis=0).max(initial=1.0)) for _, series in all_series)
+    )
+    _latency_axis(grid[0][1], [series for _, series in all_series], longest_s)
     named: set[str] = set()
     for (rates, latencies, *more), (source, series) in zip(grid, all_series, strict=True):
         label = series.group.label if len(names) == 1 else f"{series.group.label}, {source}"
@@ -94,13 +100,8 @@ def time_series(results: Results, source: str | None = None) -> style.Picture:
         }
         label_faults(latencies, until_s, new, 0.72 * style.WIDTH_IN / grid.shape[1])
         named |= new.keys()
-    grid[0][0].set_xlim(0, until_s)
-    grid[0][0].set_ylim(
-        0, 1.2 * max(float(np.nansum(series.rates, axis=0).max(initial=1.0)) for _, series in all_series)
-    )
     for axes in grid[0][2:]:
         axes.set_ylim(bottom=0)
-    _latency_axis(grid[0][1], [series for _, series in all_series], longest_s)
     for axes in grid[-1]:
         style.set_time_axis(axes, until_s)
     drawn = ~np.isnan(np.hstack([series.latency_s for _, series in all_series])).all(axis=1)
