@@ -16,6 +16,9 @@ from sim.experiment.selection.saturation import SATURATED
 from sim.experiment.selection.series import Grid, Phase
 from sim.experiment.selection.usage import Usage, Windows
 
+COMPARED_DECIMALS = 9
+"""Equal utilizations that are summed in different ways differ in later decimals, and by the CPU that sums them."""
+
 
 class BusiestResource(NamedTuple):
     """The resource with the highest utilization, among those that can saturate if any of them was used."""
@@ -89,6 +92,8 @@ class VariantResources:
 
 
 def _rank(usage: Usage) -> tuple[bool, float, bool, float]:
-    """Among fully used resources, slots come last, since their holders may only be waiting for a lock or a core."""
+    """Among fully or equally used resources, slots come last, since their holders may only be waiting for a lock or a
+    core."""
+    utilization = round(usage.mean_utilization, COMPARED_DECIMALS)
     can_limit = usage.family.can_saturate and usage.mean_utilization > 0.0
-    return not can_limit, -min(usage.mean_utilization, SATURATED), usage.is_slots, -usage.mean_utilization
+    return not can_limit, -min(utilization, SATURATED), usage.is_slots, -utilization
