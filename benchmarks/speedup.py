@@ -96,6 +96,20 @@ LONG_RUNS = {
 }
 CAPACITIES = {
     "capacity-monolith": ["capacity", "quickstart", "p99 < 1s", "--variant", "monolith"],
+    "capacity-cards": [
+        "capacity",
+        str(HERE / "scenarios" / "cards-zones.yaml"),
+        "errors < 0.1%",
+        "--variant",
+        "three_zones",
+    ],
+    "capacity-checkin": [
+        "capacity",
+        str(HERE / "scenarios" / "checkin-designs.yaml"),
+        "p99 < 1s",
+        "--variant",
+        "today",
+    ],
 }
 SINGLE_RUN = {"single-run": ["run", "quickstart", "--variant", "monolith", "--replications", "1"]}
 GROUPS = {"commands": COMPARISONS, "long-runs": LONG_RUNS, "capacities": CAPACITIES}
