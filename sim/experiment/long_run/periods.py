@@ -44,6 +44,19 @@ class PeriodItems(NamedTuple):
     bad: np.ndarray
 
 
+class _LoadsBySample(NamedTuple):
+    """The expected items in each part of a stratum's segments, and their sums over the segments of each sample."""
+
+    of_segments: np.ndarray
+    totals: np.ndarray
+
+    @classmethod
+    def of(cls, loads: np.ndarray, nearest: np.ndarray, samples: int) -> _LoadsBySample:
+        points = nearest.shape[1]
+        sums = [np.bincount(nearest.ravel(), np.repeat(own, points), samples) for own in loads.T]
+        return cls(loads, np.column_stack(sums) / points)
+
+
 class Periods:
     """The periods of the first stretch of a study's timeline."""
 
@@ -121,37 +134,47 @@ class Periods:
         loads = np.zeros((len(self._numbers), len(PARTS)))
         for part, load_s in self._loads_s:
             loads[:, part] += load_s @ rates_per_s
+        times_s = np.array([starts_s, starts_s + period_s])
 
-        def in_periods(column: int, excess: np.ndarray) -> np.ndarray:
-            running = np.repeat(np.append(0.0, np.cumsum((excess * loads).sum(axis=1))), 2)[1:-1]
-            times_s = np.array([starts_s, starts_s + period_s])
+        def added_items(column: int) -> np.ndarray:
+            """Return the items that each segment adds, at the mean rates of its stratum."""
+            rates = totals.excess[:, :, subject, column].take(self._numbers, axis=0)
+            return np.asarray(np.einsum("sp,sp->s", rates, loads))
+
+        def in_periods(column: int, added: np.ndarray) -> np.ndarray:
+            running = np.repeat(np.append(0.0, np.cumsum(added)), 2)[1:-1]
             before, after = np.interp(times_s, self._edges_s, running) if len(loads) else np.zeros(times_s.shape)
             return np.asarray(expected * totals.calm[subject, column] + after - before)
 
-        offered = in_periods(OFFERED, totals.excess[self._numbers, :, subject, OFFERED])
+        offered, added_bad = in_periods(OFFERED, added_items(OFFERED)), added_items(BAD)
         has_items = offered > 1e-6 * offered.mean() if len(numbers) else np.zeros(0, bool)
+        by_sample = {
+            number: _LoadsBySample.of(loads.take(rows, axis=0), nearest, len(study.strata.all[number].samples))
+            for number, (rows, nearest) in self._nearest.items()
+        }
         for replicate in range(1 + REPLICATES * bool(self._nearest and study.plan.subjects.is_class[subject])):
-            bad = in_periods(BAD, self._bad_excess(subject, loads, replicate))
+            for number, (rows, nearest) in self._nearest.items():
+                own = by_sample[number]
+                rates = self._excess_rates(number, subject, own.totals, replicate).take(nearest, axis=0)
+                added_bad[rows] = np.einsum("snp,sp->s", rates, own.of_segments) / nearest.shape[1]
+            bad = in_periods(BAD, added_bad)
             yield PeriodItems(offered[has_items], bad[has_items].clip(0.0, offered[has_items]))
 
-    def _bad_excess(self, subject: int, loads: np.ndarray, replicate: int) -> np.ndarray:
-        """Return the bad items that faults add per expected item; shape (segments, parts).
+    def _excess_rates(self, number: int, subject: int, loads: np.ndarray, replicate: int) -> np.ndarray:
+        """Return the bad items that faults add per expected item, for each sample of a stratum; shape (samples, parts).
 
-        Each stratum keeps its sum.
+        With the `loads` for which the samples stand, the stratum keeps its sum.
         """
-        totals = self._totals
-        calm, excess = totals.calm[subject, BAD], totals.excess[self._numbers, :, subject, BAD]
-        for number, (rows, nearest) in self._nearest.items():
-            samples = sorted(self._study.strata.all[number].samples, key=lambda sample: sample.position)
-            counts = np.array([sample.counts[:, subject] for sample in samples])
-            is_open, mean = self._study.plan.subjects.is_open[subject], excess[rows[0]] + calm
-            items = counts[..., OFFERED] if is_open else np.array([sample.load[:, subject] for sample in samples])
-            rates = (counts[..., BAD] + PRIOR_ITEMS * mean) / (items + PRIOR_ITEMS)
+        samples = sorted(self._study.strata.all[number].samples, key=lambda sample: sample.position)
+        counts, calm = np.array([sample.counts[:, subject] for sample in samples]), self._totals.calm[subject, BAD]
+        is_open, mean = self._study.plan.subjects.is_open[subject], self._totals.excess[number, :, subject, BAD] + calm
+        items = counts[..., OFFERED] if is_open else np.array([sample.load[:, subject] for sample in samples])
+        rates = (counts[..., BAD] + PRIOR_ITEMS * mean) / (items + PRIOR_ITEMS)
+        if replicate:
             ranks = np.arange(len(samples)) + (3.0 * _uniform(len(samples), replicate)).astype(int) - 1
-            own = (rates[ranks.clip(0, len(samples) - 1)] if replicate else rates)[nearest].mean(axis=1)
-            wanted, found = (mean * loads[rows]).sum(axis=0), (own * loads[rows]).sum(axis=0)
-            excess[rows] = np.where(found > 0.0, own * wanted / np.where(found > 0.0, found, 1.0), mean) - calm
-        return np.asarray(excess)
+            rates = rates[ranks.clip(0, len(samples) - 1)]
+        wanted, found = mean * loads.sum(axis=0), (rates * loads).sum(axis=0)
+        return np.asarray(np.where(found > 0.0, rates * wanted / np.where(found > 0.0, found, 1.0), mean) - calm)
 
 
 def _missed_share(periods: PeriodItems, objective: float, *, has_rounds: bool) -> float:
