@@ -7,7 +7,7 @@
 #   make generated  renew all generated files, in the right order
 #   make verify     all tests, including the slow and verification tests; takes hours
 #
-# `.ci/run` is the check before a merge. docs/internals/tests.md describes the other goals, and the parts of `verify`.
+# `.ci/run` is the check before a merge. internals/tests.md describes the other goals, and the parts of `verify`.
 
 PYTHON ?= $(shell python3 tools/fastest_python.py)
 VENV ?= .venv

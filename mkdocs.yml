@@ -139,9 +139,3 @@ nav:
       - Measurements:
           - reference/accuracy.md
           - reference/performance.md
-  - Development:
-      - internals/design-decisions.md
-      - internals/life-of-a-request.md
-      - internals/life-of-a-lease.md
-      - internals/counterexample-search.md
-      - internals/tests.md

@@ -1,4 +1,4 @@
-"""Mark single cases of a test as slow, and find the quick tests. docs/internals/tests.md describes the marks."""
+"""Mark single cases of a test as slow, and find the quick tests. internals/tests.md describes the marks."""
 
 from collections.abc import Collection
 from functools import cache

@@ -11,5 +11,5 @@
     messaging    message queues and Go channels
 
 A request starts in `rpc.calls`, crosses `rpc.latency` or `transport`, is admitted in `rpc.servers`, uses `resources`,
-and is counted in `metrics`. See docs/internals/life-of-a-request.md.
+and is counted in `metrics`. See internals/life-of-a-request.md.
 """

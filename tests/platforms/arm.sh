@@ -4,7 +4,7 @@
 # Needs uv, micromamba, and Debian's qemu-user-static, libc6-arm64-cross and libstdc++6-arm64-cross.
 set -euo pipefail
 for program in uv micromamba qemu-aarch64-static; do
-  command -v "$program" >/dev/null || { echo "$program is not installed; see Platforms in docs/internals/tests.md" >&2; exit 1; }
+  command -v "$program" >/dev/null || { echo "$program is not installed; see Platforms in internals/tests.md" >&2; exit 1; }
 done
 mkdir -p "$1" && folder=$(realpath "$1")
 

@@ -4,7 +4,7 @@
 # Needs uv, micromamba, npm, and Debian's wine, wine64 and binutils-mingw-w64-x86-64. Tested with Wine 8.0.
 set -euo pipefail
 for program in uv micromamba npm wine x86_64-w64-mingw32-ld; do
-  command -v "$program" >/dev/null || { echo "$program is not installed; see Platforms in docs/internals/tests.md" >&2; exit 1; }
+  command -v "$program" >/dev/null || { echo "$program is not installed; see Platforms in internals/tests.md" >&2; exit 1; }
 done
 mkdir -p "$1" && folder=$(realpath "$1")
 

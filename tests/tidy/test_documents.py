@@ -89,7 +89,7 @@ def test_the_tours_of_the_code_use_its_current_names() -> None:
     defined = {
         name for module, path in modules().items() if module.startswith(simulator) for name in names_defined(path)
     }
-    text = "".join((ROOT / f"docs/internals/life-of-a-{tour}.md").read_text("utf-8") for tour in ("request", "lease"))
+    text = "".join((ROOT / f"internals/life-of-a-{tour}.md").read_text("utf-8") for tour in ("request", "lease"))
     named = set(re.findall(r"`([\w.]+)`", text)) - {"S", "etcd", "call"}
     assert len(named) > 40
     assert sorted(named - defined) == []

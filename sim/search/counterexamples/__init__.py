@@ -1,4 +1,4 @@
 """`dsim break` for a workload: search many short, hostile runs for a violation of a guarantee, and shrink it.
 
-`docs/internals/counterexample-search.md` gives the reasons and the measurements.
+`internals/counterexample-search.md` gives the reasons and the measurements.
 """

@@ -47,7 +47,7 @@ def _index() -> dict[Passage, Counter[str]]:
     return {
         passage: _terms(" ".join([page, passage.text, *[passage.heading] * HEADING_WEIGHT]))
         for page, file in pages.items()
-        if not page.startswith(("internals/", "reference/python/"))  # a client cannot call Python
+        if not page.startswith("reference/python/")  # a client cannot call Python
         for passage in _passages(page, file.read_text("utf-8"))
     }
 
