@@ -117,4 +117,4 @@ def members_on_page(page: str, title: str) -> set[str]:
     assert heading, f"{page} has no heading for {title}"
     section = re.split(rf"^#{{2,{len(heading[1])}}} ", text[heading.end() :], flags=re.M)[0]
     undescribed = "".join(re.findall(r"^(?:Further a|A)ttributes:(.*)", section, re.M))
-    return {*re.findall(r"^(?:\| `|#+ `\w+\.)(\w+)[`(]", section, re.M), *re.findall(r" `(\w+)", undescribed)}
+    return {*re.findall(r"^- `(\w+)[`(:]", section, re.M), *re.findall(r" `(\w+)", undescribed)}

@@ -45,6 +45,20 @@ def test_ipython_can_show_each_documented_signature() -> None:
     assert len(signatures) > 500
 
 
+def test_help_has_the_details_that_the_pages_leave_out() -> None:
+    found = [*(getattr(sim, name) for name in sim.__all__), *api.result_classes()]
+    found += [resolve_name(f"{module}:{name}") for module, names in api.PLUGIN_API.items() for name in names]
+    members = [
+        (cls, name, text)
+        for cls in found
+        if inspect.isclass(cls) and cls.__module__.startswith("sim.")
+        for name, (node, text) in api.listed_members(cls).items()
+        if isinstance(node, ast.FunctionDef) and "\n\n" in text
+    ]
+    assert len(members) > 100
+    assert [(cls, name) for cls, name, text in members if text not in (inspect.getdoc(getattr(cls, name)) or "")] == []
+
+
 def test_the_generated_builder_is_current() -> None:
     stale = [
         str(path.relative_to(DOCS.parent))
@@ -98,7 +112,7 @@ def test_every_name_that_the_example_plugins_import_is_described() -> None:
 
 
 def test_the_page_of_the_builder_names_every_argument() -> None:
-    sections = dict(re.findall(r"^### `([\w.]+)\((.*?)(?=^##|\Z)", read("reference/python/builder.md"), re.M | re.S))
+    sections = dict(re.findall(r"^- `([\w.]+)\((.*?)\)`", read("reference/python/builder.md"), re.M))
     functions = {name: getattr(sim.build, name) for name in sim.build.__all__}
     functions |= {f"System.{name}": getattr(sim.System, name) for name in dir(sim.System) if not name.startswith("_")}
     for title, function in functions.items():

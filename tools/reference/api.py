@@ -22,7 +22,7 @@ from sim.kernel.rpc.hooked import HookPlugin
 from sim.search.challenges.challenge import Challenge
 from sim.workloads import Workload
 from tools.reference.annotations import parse_unquoted
-from tools.reference.markdown import code, from_docstring, page, table
+from tools.reference.markdown import code, from_docstring, page, summary
 from tools.reference.unlisted import unlisted_members
 
 PLUGIN_API = {
@@ -128,19 +128,22 @@ All names on this page are available after `import sim`. The functions return th
 A `ScenarioLike` is a [`System`](builder.md), a `Scenario`, a dict with the keys of a scenario file, a path, or the name
 of a gallery scenario.
 
-These pages list what programs and plugins use; `help` and your editor also show the types of optional arguments.
-Everything that the manual does not show is internal, and can change in any release.
+These pages have a line for each name that programs and plugins use. `help(sim.run)`, or `sim.run?` in a notebook, gives
+its arguments, their types and its errors. Everything that the manual does not show is internal, and can change in
+any release.
 """
 SIMILAR_NAMES = Path(__file__).with_name("similar_names.md")
 RESULTS = """\
 # Python API: result classes
 
 The [functions](index.md) return these objects, or pass them to your own logic. You do not construct them yourself.
+`help` has the details of each method, as in `help(results.select)`.
 """
 PLUGINS = """\
 # Python API: plugins
 
-Plugins import these names. [The guide to plugins](../../guide/extending.md) has a complete example of each kind.
+Plugins import these names. [The guide to plugins](../../guide/extending.md) has a complete example of each kind,
+and `help` has the details of each function and method.
 """
 NOTEBOOKS = """\
 # Python API: notebooks
@@ -166,9 +169,6 @@ interact(latency, percent=IntSlider(100, min=50, max=200, step=50))
 The [notebooks of the course](../../../notebooks/README.md) import these names, beside the [functions](index.md) and the
 [builder](builder.md). [The guide to notebooks](../../guide/notebooks.md) covers tables, plots and the live page.
 """
-WIDTH = 88
-HEADING_WIDTH = 60
-"""A method's signature stands in its heading if it has at most this many characters."""
 Definition = tuple[ast.stmt, str]
 """A statement that defines a name, and its docstring."""
 
@@ -184,9 +184,7 @@ def functions_page() -> str:
         elif inspect.isclass(value) and value not in result_classes():
             blocks += _class("##", name, value)
         elif inspect.isfunction(value):
-            blocks += _function("##", name, _definition(value))
-            if returned := _returned_class(value):
-                blocks.append(f"Result class: [`{returned.__name__}`](results.md#{returned.__name__.lower()}).")
+            blocks += _function("##", name, _definition(value), _returned_class(value))
             members = (member for member in vars(value) if not member.startswith("_"))
             blocks += [block for member in members for block in _member(name, import_module(value.__module__), member)]
         elif inspect.isclass(value):
@@ -199,7 +197,7 @@ def functions_page() -> str:
 
 def results_page() -> str:
     classes = (block for cls in result_classes() for block in _class("##", cls.__name__, cls))
-    return page([RESULTS, *classes, "## Plots of `Results`", *_plots()])
+    return page([RESULTS, *classes, "## Plots of `Results`", "\n".join(_plots())])
 
 
 def plugins_page() -> str:
@@ -250,7 +248,7 @@ def _plots() -> Iterator[str]:
         node = parse_unquoted(textwrap.dedent(inspect.getsource(plot))).body[0]
         if inspect.ismethod(plot):
             del node.args.args[0]
-        yield from _function("###", f"Results.plot.{name}", (node, ast.get_docstring(node) or ""))
+        yield _method_line(f"Results.plot.{name}", (node, ast.get_docstring(node) or ""))
 
 
 def _returned_class(function: Any) -> type | None:
@@ -274,7 +272,8 @@ def _member(module_name: str, module: Any, name: str) -> Iterator[str]:
 
 def _class(level: str, title: str, cls: type) -> Iterator[str]:
     yield f"{level} `{title}`"
-    yield from_docstring(_definition(cls)[1])
+    text = _definition(cls)[1]
+    yield from_docstring(text) if issubclass(cls, HookPlugin) else summary(text)  # only the docstring lists its hooks
     members = listed_members(cls)
     if base := next((base for base in cls.__mro__[1:] if base in _base_links()), None):
         yield f"It also has the members of [`{base.__name__}`]({_base_links()[base]})."
@@ -285,9 +284,11 @@ def _class(level: str, title: str, cls: type) -> Iterator[str]:
         yield f"[Guarantees](../../guide/workloads.md#guarantees): {guarantees}."
         members = {name: member for name, member in members.items() if name not in checks}
     methods = {name: member for name, member in members.items() if _is_method(member[0])}
-    yield from _attributes(cls, {name: member for name, member in members.items() if name not in methods})
-    for name, method in methods.items():
-        yield from _function(level + "#", f"{title.rpartition('.')[2]}.{name}", method)
+    attributes = {name: member for name, member in members.items() if name not in methods}
+    described = [_attribute_line(cls, name, member) for name, member in attributes.items() if member[1]]
+    yield "\n".join([*described, *map(_method_line, methods, methods.values(), strict=True)])
+    if others := [_typed_name(cls, name, node) for name, (node, text) in attributes.items() if not text]:
+        yield f"{'Further attributes' if described else 'Attributes'}: {', '.join(others)}."
 
 
 def listed_members(cls: type) -> dict[str, Definition]:
@@ -312,40 +313,37 @@ def _base_links() -> dict[type, str]:
     return {resolve_name(path): link for path, link in SHARED_BASES.items()}
 
 
-def _attributes(cls: type, attributes: dict[str, Definition]) -> Iterator[str]:
-    """Yield a table of the attributes that have a docstring, and a line with the others."""
-    described, others = [], []
-    for name, (node, text) in attributes.items():
-        annotation = _type(node) or _wrapped_signature(inspect.getattr_static(cls, name, None))
-        if text:
-            described.append((f"`{name}`", f"`{annotation}`" if annotation else "", from_docstring(text)))
-        else:
-            others.append(f"`{name}: {annotation}`" if annotation else f"`{name}`")
-    yield table(("attribute", "type", "meaning"), described)
-    if others:
-        yield f"{'Further attributes' if described else 'Attributes'}: {', '.join(others)}."
-
-
-def _function(level: str, title: str, definition: Definition) -> Iterator[str]:
+def _attribute_line(cls: type, name: str, definition: Definition) -> str:
+    """Return an attribute with its whole docstring, unless it is a property, whose docstring `help` shows."""
     node, text = definition
-    name = title.rpartition(".")[2]
-    parameters = _parameters(node.args)
-    returns = f" -> {ast.unparse(node.returns)}" if node.returns and node.name != "__init__" else ""
-    signature = f"{name}({', '.join(parameters)}){returns}"
-    if not title.startswith("sim.") and len(signature) <= HEADING_WIDTH:
-        yield from (f"{level} `{title.removesuffix(name)}{signature}`", from_docstring(text))
-        return
-    if len(signature) > WIDTH:
-        signature = "".join([f"{name}(\n", *(f"    {parameter},\n" for parameter in parameters), f"){returns}"])
-    yield from (f"{level} `{title}`", code(signature, "python"), from_docstring(text))
+    meaning = summary(text) if isinstance(node, ast.FunctionDef) else " ".join(from_docstring(text).split())
+    return f"- {_typed_name(cls, name, node)}: {meaning}"
+
+
+def _typed_name(cls: type, name: str, node: ast.stmt) -> str:
+    if annotation := _type(node):
+        return f"`{name}: {annotation}`"
+    return f"`{name}{_wrapped_signature(inspect.getattr_static(cls, name, None))}`"
+
+
+def _method_line(name: str, definition: Definition) -> str:
+    node, text = definition
+    return f"- `{name}({', '.join(_parameters(node.args))})`: {summary(text)}".removesuffix(": ")
+
+
+def _function(level: str, title: str, definition: Definition, returned: type | None = None) -> Iterator[str]:
+    node, text = definition
+    yield f"{level} `{title}`"
+    result = f" → [`{returned.__name__}`](results.md#{returned.__name__.lower()})" if returned else ""
+    signature = f"{title.rpartition('.')[2]}({', '.join(_parameters(node.args))})"
+    yield f"`{signature}`{result}: {summary(text)}".removesuffix(": ")
 
 
 def _parameters(arguments: ast.arguments) -> list[str]:
     def written(argument: ast.arg, default: ast.expr | None = None) -> str:
         if default is None:
-            return ast.unparse(argument)
-        has_choices = "Literal[" in ast.unparse(argument)
-        return (f"{ast.unparse(argument)} = " if has_choices else f"{argument.arg}=") + ast.unparse(default)
+            return argument.arg
+        return f"{argument.arg}={'…' if isinstance(default, ast.Lambda) else ast.unparse(default)}"
 
     positional = [*arguments.posonlyargs, *arguments.args]
     defaults = [None] * (len(positional) - len(arguments.defaults)) + arguments.defaults
@@ -375,7 +373,7 @@ def _wrapped_signature(attribute: object) -> str:
     if not inspect.isfunction(method := getattr(attribute, "__wrapped__", None)):
         return ""
     node = parse_unquoted(textwrap.dedent(inspect.getsource(method))).body[0]
-    return f"({', '.join(_parameters(node.args))}) -> {ast.unparse(node.returns)}"
+    return f"({', '.join(_parameters(node.args))})"
 
 
 def _definition(value: Any) -> Definition:

@@ -1,20 +1,21 @@
 """Generate the command reference from the Typer application."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 from typer.main import get_group
 
 from sim.ui.cli import app
-from tools.reference.markdown import code, from_docstring, page, table
+from tools.reference.markdown import from_docstring, page, summary
 
 INTRODUCTION = """\
 # Command reference
 
     dsim compare quickstart --replications 10 --set run.load=120%
 
-In a terminal, `--help` prints the same text. `python -m sim` is equivalent to `dsim`. See also the
+This page has a line for each command and option. `dsim COMMAND --help` adds its arguments, details and examples.
+`FILE` is a scenario file, or a name that `dsim list` shows. `python -m sim` is equivalent to `dsim`. See also the
 [exit statuses](../guide/reading-results.md#files-and-exit-status).
 """
 COMMON_FROM = 4
@@ -25,15 +26,10 @@ Row = tuple[str, str]
 def commands_page() -> str:
     group = get_group(app)
     commands = {name: command for name, command in sorted(group.commands.items()) if not command.hidden}
-    summaries = [
-        (f"[`dsim {name}`](#dsim-{name})", from_docstring(command.help).partition("\n\n")[0])
-        for name, command in commands.items()
-    ]
-    blocks = [INTRODUCTION, table(("command", "purpose"), summaries)]
-    blocks += ["## Global options", table(("option", "meaning"), _options(group)), from_docstring(group.epilog)]
+    blocks = [INTRODUCTION, "## Global options", _lines(_options(group))]
     uses = Counter(option for command in commands.values() for option in _options(command))
     common = _common_options(uses)
-    blocks += ["## Common options", table(("option", "meaning"), sorted(common))]
+    blocks += ["## Common options", _lines(sorted(common))]
     return page([*blocks, *(block for name, command in commands.items() for block in _command(name, command, common))])
 
 
@@ -49,13 +45,14 @@ def _common_options(uses: Counter[Row]) -> list[Row]:
 def _command(name: str, command: Any, common: Collection[Row]) -> Iterator[str]:
     arguments = [parameter for parameter in command.params if parameter.param_type_name == "argument"]
     yield f"## `dsim {name}`"
-    yield code(" ".join(["dsim", name, "[OPTIONS]", *map(_usage, arguments)]), "text")
-    yield from_docstring(command.help)
-    rows = [(f"`{_usage(argument)}`", _meaning(argument)) for argument in arguments]
-    yield table(("argument", "meaning"), [*rows, *(option for option in _options(command) if option not in common)])
-    if shared := [option[0] for option in _options(command) if option in common]:
-        yield f"[Common options](#common-options): {', '.join(shared)}."
-    yield from_docstring(command.epilog)
+    yield f"`{' '.join(['dsim', name, *map(_usage, arguments)])}`: {summary(command.help)}"
+    yield _lines([option for option in _options(command) if option not in common])
+    if shared := [spelling.split()[0].strip("`") for spelling, _ in set(_options(command)) & set(common)]:
+        yield f"Common options: {', '.join(f'`{flag}`' for flag in sorted(shared))}."
+
+
+def _lines(options: Iterable[Row]) -> str:
+    return "\n".join(f"- {spelling}: {' '.join(meaning.split())}" for spelling, meaning in options)
 
 
 def _options(command: Any) -> list[Row]:

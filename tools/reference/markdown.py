@@ -37,6 +37,12 @@ def from_docstring(text: str | None) -> str:
     return "\n\n".join(_paragraph(paragraph) for paragraph in re.split(r"\n{2,}", text.strip("\n")) if paragraph)
 
 
+def summary(text: str | None) -> str:
+    """Return the first paragraph of a docstring or a help text as one line, without a section such as `Raises:`."""
+    first = re.split(r"\n\n|\s(?:Args|Attributes|Returns|Yields|Raises):", inspect.cleandoc(text or ""))[0]
+    return _escape(" ".join(first.split()))
+
+
 def _paragraph(text: str) -> str:
     if text.startswith("  "):
         return code(textwrap.dedent(text), "text")

@@ -32,7 +32,7 @@ def test_every_imported_name_is_in_the_python_reference(path: Path) -> None:
     names = {f"{node.module}.{alias.name}" for node in imports for alias in node.names}
     ours = {name.removeprefix("sim.build.") for name in names if name.startswith("sim.")}
     assert ours
-    assert ours - set(re.findall(r"^#+ `([\w.]+)", reference, re.MULTILINE)) == set()
+    assert ours - set(re.findall(r"^(?:#+|-) `([\w.]+)", reference, re.MULTILINE)) == set()
 
 
 def test_figures_come_from_select_and_no_private_member_is_used(path: Path) -> None:
