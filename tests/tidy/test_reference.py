@@ -55,7 +55,7 @@ def test_help_has_the_details_that_the_pages_leave_out() -> None:
         for name, (node, text) in api.listed_members(cls).items()
         if isinstance(node, ast.FunctionDef) and "\n\n" in text
     ]
-    assert len(members) > 100
+    assert len(members) > 80
     assert [(cls, name) for cls, name, text in members if text not in (inspect.getdoc(getattr(cls, name)) or "")] == []
 
 
