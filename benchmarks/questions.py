@@ -1,4 +1,4 @@
-"""Run the commands of docs/guide/ticketing.md with an empty run store, and print their CPU time and their output.
+"""Run the commands of benchmarks/questions.md with an empty run store, and print their CPU time and their output.
 
     python -m benchmarks.questions [NUMBER ...]
 
@@ -15,7 +15,7 @@ import tempfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-PAGE = ROOT / "docs/guide/ticketing.md"
+PAGE = ROOT / "benchmarks/questions.md"
 SHOWN_LINES = 5
 
 

@@ -69,7 +69,7 @@ def broadcast(
 ) -> 'BuiltStep':
     """Return the step `broadcast`.
 
-    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
+    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the metric `incomplete` is the share of answers that lack a reply.
 
     Args:
         broadcast: calls an endpoint of every instance that the caller knows; in YAML e.g. `gateway.deliver`
@@ -1031,7 +1031,7 @@ def scatter(
 ) -> 'BuiltStep':
     """Return the step `scatter`.
 
-    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the measure `incomplete` is the share of answers that lack a reply.
+    `scatter: ENDPOINT`, `broadcast: ENDPOINT`: calls every shard, or every instance; the metric `incomplete` is the share of answers that lack a reply.
 
     Args:
         scatter: calls an endpoint of every shard at once; in YAML e.g. `db.read`

@@ -39,8 +39,9 @@ def test_all_balancers_are_there() -> None:
 
 
 def test_the_manual_describes_every_balancer_and_limit() -> None:
-    missing = missing_from(built_in(POLICIES, LIMITS), "docs/reference/policies.md")
-    assert not missing, f"describe {missing} in docs/reference/policies.md"
+    for kinds, page in ((POLICIES, "docs/guide/balancing.md"), (LIMITS, "docs/guide/services.md")):
+        missing = missing_from(built_in(kinds), page)
+        assert not missing, f"describe {missing} in {page}"
 
 
 def test_the_recorded_outputs_belong_to_the_current_gallery_files() -> None:

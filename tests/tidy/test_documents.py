@@ -49,7 +49,7 @@ def dead_names(pattern: re.Pattern[str], exists: Callable[[str], bool]) -> list[
 def test_the_order_of_call_policies_is_that_of_the_code() -> None:
     from sim.model.filters import FILTERS
 
-    told = (ROOT / "docs/reference/semantics.md").read_text("utf-8").partition("**Order**")[2].partition("balancer")[0]
+    told = (ROOT / "docs/guide/calls.md").read_text("utf-8").partition("**Order**")[2].partition("balancer")[0]
     assert re.findall(r"`(\w+)`", told) == ["deadline", *FILTERS]
 
 

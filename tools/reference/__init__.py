@@ -25,6 +25,7 @@ PAGES = {
 def generate() -> dict[Path, str]:
     """Return the up-to-date text of each page that is generated, as a whole or in part."""
     pages = {DOCS / name: MARK.format(source=source) + write() for name, (write, source) in PAGES.items()}
-    pages |= {path: keys.rewritten(path.read_text("utf-8")) for path in DOCS.glob("reference/scenario/*.md")}
+    with_tables = [*DOCS.glob("reference/scenario/*.md"), DOCS / "guide/failures.md"]
+    pages |= {path: keys.rewritten(path.read_text("utf-8")) for path in with_tables}
     index = DOCS / "reference/scenario/index.md"
     return pages | {index: combinations.rewritten(pages[index])}

@@ -30,7 +30,7 @@ def builder_page() -> str:
             "## `sim.build`",
             from_docstring(sim.build.__doc__),
             _lines({name: one for name, one in functions.items() if name not in steps}),
-            "Each of these functions returns the [step](../scenario/steps.md) of its name:",
+            "Each of these functions returns the [step](../../guide/services.md#steps) of its name:",
             "\n".join(f"- {_signature(name, one)}" for name, one in steps.items()),
         ]
     )

@@ -151,7 +151,8 @@ def _steps(types: Types) -> Iterator[tuple[str, str]]:
 
 def _step_summary(kind: str) -> str:
     """Return what the manual's table of steps says about a kind."""
-    page = re.sub(r"\[([^][]+)\]\([^)]+\)", r"\1", (ROOT / "docs/reference/scenario/steps.md").read_text("utf-8"))
+    section = (ROOT / "docs/guide/services.md").read_text("utf-8").partition("\n## Steps\n")[2].partition("\n## ")[0]
+    page = re.sub(r"\[([^][]+)\]\([^)]+\)", r"\1", section)
     rows = re.findall(rf"^\| ([^|]*`{kind}[:`][^|]*) \|[^|]*\| (.*) \|$", page, re.MULTILINE)
     return "\n\n".join([f"Return the step `{kind}`.", *(f"{syntax}: {meaning}." for syntax, meaning in rows)])
 

@@ -1,4 +1,4 @@
-"""Update the tables of keys in `docs/reference/scenario/` from their declarations.
+"""Update the tables of keys in `docs/reference/scenario/`, and that of the faults, from their declarations.
 
 A table says in its header whose keys it has: `<!-- keys: RunForm -->`. That is the name of a form or of a class of
 settings; `breaker/resilience4j` for what is chosen by name; `retry`; or `faults`. `hedge.=hedge/hedge` puts something

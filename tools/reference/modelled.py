@@ -18,8 +18,9 @@ Check this page before you trust a result. Each row says how closely dsim follow
 - **approximated**: it is simulated with the stated simplification;
 - **absent**: it is not simulated.
 
-[Semantics](semantics.md) has the exact rules, and [Evidence](../../tests/validation/README.md) lists the tests of
-each feature. `dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and
+[Semantics](../../internals/semantics.md) has the exact rules, and
+[Evidence](../../tests/validation/README.md) lists the tests of each feature.
+`dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and
 `a.b` directly below it. Simplifications that are likely to change a result are also
 [printed below it](../guide/reading-results.md#simplifications).
 

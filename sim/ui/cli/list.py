@@ -278,10 +278,9 @@ def _show_kind(kind: str, entries: list[CatalogEntry], as_json: bool) -> None:
             for name, meaning in entry.parameters.items():
                 _print_indented(console, f"{name}: {meaning}")
             _print_indented(console, entry.example, style="green")
-        page = "policies" if kind in ("policies", "filters", "limits") else "scenario/index"
-        more = (
-            "With its sources: dsim list nginx" if kind == "profiles" else f"Full reference: docs/reference/{page}.md"
-        )
+        pages = {"policies": "guide/balancing", "filters": "guide/calls", "limits": "guide/services"}
+        page = pages.get(kind, "reference/scenario/index")
+        more = "With its sources: dsim list nginx" if kind == "profiles" else f"Full reference: docs/{page}.md"
         console.print(more, highlight=False, style="dim")
 
     print_rich(render)

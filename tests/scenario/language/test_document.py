@@ -1,4 +1,4 @@
-"""`docs/reference/scenario/` names every key and every registered kind, and its examples load."""
+"""The pages of the scenario language name every key and every registered kind, and their examples load."""
 
 import re
 from collections.abc import Iterator
@@ -14,8 +14,14 @@ from sim.scenario import load_text
 from sim.scenario.sections.document import ScenarioForm
 from tools.reference import keys as tables
 
-FOLDER = Path(__file__).parents[3] / "docs/reference/scenario"
-TEXT = "\n".join(page.read_text("utf-8") for page in sorted(FOLDER.glob("*.md")))
+DOCS = Path(__file__).parents[3] / "docs"
+FOLDER = DOCS / "reference/scenario"
+SUBJECTS = [
+    "balancing", "calls", "correctness", "deployments", "failures", "networks", "nodes", "profiles", "queues",
+    "regions", "registries", "services", "sharding", "stores", "traffic",
+]  # fmt: skip
+PAGES = [*sorted(FOLDER.glob("*.md")), *(DOCS / f"guide/{subject}.md" for subject in SUBJECTS)]
+TEXT = "\n".join(page.read_text("utf-8") for page in PAGES)
 REST = {
     "scenario": "scenario: s\n",
     "nodes": "nodes: {app: {count: 3, zones: [a, b, c]}}\n",
@@ -51,10 +57,13 @@ def test_examples_load(example: str) -> None:
     load_text(missing + example, "example")
 
 
-@pytest.mark.parametrize("page", sorted(path.name for path in FOLDER.glob("*.md")))
-def test_each_page_opens_with_an_example_that_runs(page: str) -> None:
-    opening = re.match(r"(?:<!--.*-->\s+)?# .*\n\n```yaml\n([^`]*)```", (FOLDER / page).read_text("utf-8"))
-    assert opening, "put a complete scenario directly below the title"
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: page.name)
+def test_each_page_opens_with_an_example_that_runs(page: Path) -> None:
+    title, question, example = r"(?:<!--.*-->\s+)?# .*\n\n", r"(?:(?:\w.*\n)+\n)?", r"```yaml\n([^`]*)```"
+    opening = re.match(rf"{title}{question}{example}(\s+```console)?", page.read_text("utf-8"))
+    assert opening, "put a complete scenario below the title, after at most one paragraph"
+    if opening[2]:
+        return  # tests/ui/cli/test_examples.py runs the command, and compares its output
     scenario = load_text(opening[1], "example")
     assert not scenario.notes
     for variant in scenario.variants:

@@ -1,4 +1,4 @@
-"""Faults from Python: the example of docs/reference/scenario/failures.md does what it says."""
+"""Faults from Python: the example of docs/guide/failures.md does what it says."""
 
 import re
 from pathlib import Path
@@ -9,7 +9,7 @@ import pytest
 import sim
 from sim.scenario import load_text
 
-TEXT = (Path(__file__).parents[3] / "docs/reference/scenario/failures.md").read_text("utf-8")
+TEXT = (Path(__file__).parents[3] / "docs/guide/failures.md").read_text("utf-8")
 SHOP = """
 scenario: shop
 variants: {monolith: {}}

@@ -60,9 +60,9 @@ def blocks(document: Path) -> list[tuple[str, str]]:
 
 SLOW_GUIDES = [
     "asgi", "balancing", "breakdown", "capacity", "challenges", "counterexamples", "data", "decisions", "downtime",
-    "essentials", "exploring", "extending", "failures", "job-queues", "load-tests", "maelstrom", "network-graphs",
+    "essentials", "exploring", "extending", "failures", "load-tests", "maelstrom", "nodes",
     "networks", "notebooks", "own-logic", "processes", "python", "reading-results", "recipes", "redis", "registries",
-    "streams", "sweeps", "traces", "tutorial",
+    "sweeps", "traces", "tutorial",
 ]  # fmt: skip
 SLOW_REFERENCES = ["availability", "resources", "saved-results", "scorecard", "searches", "statistics"]
 SLOW_PAGES = [*(f"guide/{name}" for name in SLOW_GUIDES), *(f"reference/{name}" for name in SLOW_REFERENCES)]
