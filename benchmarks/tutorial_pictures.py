@@ -1,4 +1,4 @@
-"""Part of `make pictures`: draw the plots of the README and the guide, and that of each step of the tutorial."""
+"""Part of `make pictures`: draw the plots of the README and the guide, and those of the tutorial's steps."""
 
 import re
 import shlex
@@ -13,9 +13,8 @@ import sim
 from benchmarks.gallery import shrink
 
 DOCS = Path(__file__).resolve().parents[1] / "docs"
-STEP = re.compile(
-    r"```yaml\n(?P<scenario>.*?)```.*?\$ dsim (?P<command>compare .*?--out runs/(?P<name>\w+))", re.DOTALL
-)
+SCENARIO = re.compile(r"```yaml\n(?P<text>scenario: (?P<name>\w+).*?)```", re.DOTALL)
+STEP = re.compile(r"\$ dsim (?P<command>compare .*--out runs/(?P<name>\w+))")
 PLOTS = {"nodes": "latency", "registry": "views-consul"}
 """The plot of each step that shows another one than `answer`."""
 THIN_LINK = """
@@ -52,10 +51,12 @@ def two_designs() -> Figure:
 def main() -> None:
     save(two_designs(), "designs.png")
     save(sim.run(sim.load_text(THIN_LINK, "photos")).plot.system(), "machines.png")
-    for step in STEP.finditer((DOCS / "guide/tutorial.md").read_text("utf-8")):
+    tutorial = (DOCS / "guide/tutorial.md").read_text("utf-8")
+    for step in STEP.finditer(tutorial):
         name = step["name"]
         with TemporaryDirectory() as folder:
-            Path(folder, "shop.yaml").write_text(step["scenario"], "utf-8")
+            for scenario in SCENARIO.finditer(tutorial):
+                Path(folder, f"{scenario['name']}.yaml").write_text(scenario["text"], "utf-8")
             subprocess.run([sys.executable, "-m", "sim", *shlex.split(step["command"])], cwd=folder, check=True)
             plot = Path(folder, "runs", name, "plots", f"{PLOTS.get(name, 'answer')}.png")
             shrink(plot, DOCS / f"pictures/tutorial-{name}.png")

@@ -91,7 +91,8 @@ def test_a_measure_name_can_be_registered_only_once() -> None:
 
 def test_the_documents_have_every_claim() -> None:
     docs = Path(__file__).parents[3] / "docs"
-    pages = [*docs.glob("reference/scenario/*.md"), docs / "guide/nodes.md", docs / "guide/sharding.md"]
+    guides = [docs / f"guide/{name}.md" for name in ("experiments", "nodes", "sharding")]
+    pages = [*docs.glob("reference/scenario/*.md"), *guides]
     text = "".join(page.read_text("utf-8") for page in pages)
     built_in = {
         name for kind in ("key_value", "broadcast", "counter", "unique_ids") for name in WORKLOADS[kind].guarantees

@@ -17,11 +17,13 @@ from tools.reference import keys as tables
 DOCS = Path(__file__).parents[3] / "docs"
 FOLDER = DOCS / "reference/scenario"
 SUBJECTS = [
-    "balancing", "calls", "correctness", "deployments", "failures", "networks", "nodes", "profiles", "queues",
-    "regions", "registries", "services", "sharding", "stores", "traffic",
+    "balancing", "calls", "correctness", "deployments", "experiments", "failures", "networks", "nodes", "profiles",
+    "queues", "regions", "registries", "services", "sharding", "stores", "traffic",
 ]  # fmt: skip
 PAGES = [*sorted(FOLDER.glob("*.md")), *(DOCS / f"guide/{subject}.md" for subject in SUBJECTS)]
 TEXT = "\n".join(page.read_text("utf-8") for page in PAGES)
+EXAMPLES = [example for example in re.findall(r"```yaml\n(.*?)```", TEXT, re.DOTALL) if "\ninclude:" not in example]
+"""An example that includes another one needs its file; tests/ui/cli/test_examples.py loads those."""
 REST = {
     "scenario": "scenario: s\n",
     "nodes": "nodes: {app: {count: 3, zones: [a, b, c]}}\n",
@@ -50,7 +52,7 @@ def test_every_name_is_documented() -> None:
     assert names() <= told, sorted(names() - told)
 
 
-@pytest.mark.parametrize("example", re.findall(r"```yaml\n(.*?)```", TEXT, re.DOTALL))
+@pytest.mark.parametrize("example", EXAMPLES)
 def test_examples_load(example: str) -> None:
     section = example.partition(":")[0]
     missing = "".join(text for key, text in REST.items() if key != section and not example.startswith("scenario"))

@@ -118,6 +118,12 @@ def follow(text: str, options: str = "") -> None:
             dsim(f"{command} {options}".strip() if command.startswith(("run ", "compare ")) else command)
 
 
+def tutorial_step(text: str) -> None:
+    """Follow one step, which may include the scenario of an earlier step."""
+    save_scenarios(page("docs/guide/tutorial.md"))
+    follow(text)
+
+
 def tutorial_steps() -> dict[str, Callable[[], None]]:
     """Return a walkthrough for each numbered step of the tutorial. The last one goes on to the end of the page."""
     steps: list[str] = []
@@ -126,7 +132,7 @@ def tutorial_steps() -> dict[str, Callable[[], None]]:
             steps.append(section)
         elif steps:
             steps[-1] += section
-    return {f"tutorial_{number}": partial(follow, step) for number, step in enumerate(steps, 1)}
+    return {f"tutorial_{number}": partial(tutorial_step, step) for number, step in enumerate(steps, 1)}
 
 
 def guide(name: str) -> None:

@@ -60,19 +60,18 @@ def blocks(document: Path) -> list[tuple[str, str]]:
 
 SLOW_GUIDES = [
     "asgi", "balancing", "breakdown", "capacity", "challenges", "counterexamples", "data", "decisions", "downtime",
-    "essentials", "exploring", "extending", "failures", "load-tests", "maelstrom", "nodes",
-    "networks", "notebooks", "own-logic", "processes", "python", "reading-results", "recipes", "redis", "registries",
-    "sweeps", "traces", "tutorial",
+    "exploring", "extending", "failures", "load-tests", "maelstrom", "networks", "nodes", "notebooks", "own-logic",
+    "processes", "python", "reading-results", "recovery", "redis", "registries", "resources", "sweeps", "traces",
+    "tutorial",
 ]  # fmt: skip
-SLOW_REFERENCES = ["availability", "resources", "saved-results", "scorecard", "searches", "statistics"]
+SLOW_REFERENCES = ["long-runs", "saved-results", "statistics"]
 SLOW_PAGES = [*(f"guide/{name}" for name in SLOW_GUIDES), *(f"reference/{name}" for name in SLOW_REFERENCES)]
 SLOW_AS_WRITTEN = [
-    "guide/ci",
+    "guide/experiments",
     "guide/from-simpy",
     "guide/regions",
     "guide/sharding",
     "guide/workloads",
-    "reference/recovery",
 ]
 """These pages are slow only if their runs are not shortened."""
 
