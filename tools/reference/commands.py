@@ -14,7 +14,7 @@ INTRODUCTION = """\
 
     dsim compare quickstart --replications 10 --set run.load=120%
 
-This page has a line for each command and option. `dsim COMMAND --help` adds its arguments, details and examples.
+This page has a line for each command and option. A command's `--help` adds its arguments, details and examples.
 `FILE` is a scenario file, or a name that `dsim list` shows. `python -m sim` is equivalent to `dsim`. See also the
 [exit statuses](../guide/reading-results.md#files-and-exit-status).
 """
