@@ -17,6 +17,10 @@ from sim.experiment.long_run.subjects import BAD
 from sim.experiment.long_run.tallies import sample_weights
 from sim.model import Once, Recorded
 
+NOTABLE_EPISODE = 0.02
+"""A kind of overlap is not counted as an episode if each costs less than this share of those that do most of the harm.
+Otherwise the many losses of two members of five would dilute the few losses of a quorum."""
+
 
 def cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
     """Return the share of each stratum's harm that belongs to each cause; shape (strata, subjects)."""
@@ -39,8 +43,8 @@ def cause_weights(totals: Totals) -> dict[Cause, np.ndarray]:
     return found
 
 
-def episodes_per_s(totals: Totals) -> dict[Cause, float]:
-    """Return how often each entry of `failures` and `rollouts` begins, and each overlap that was simulated.
+def episodes_per_s(totals: Totals, weights: Mapping[Cause, np.ndarray], subject: int) -> dict[Cause, float]:
+    """Return how often each entry of `failures` and `rollouts` begins, and each overlap that harms a subject.
 
     The targets of an entry count as one episode if they share a schedule or a record.
     """
@@ -50,10 +54,13 @@ def episodes_per_s(totals: Totals) -> dict[Cause, float]:
             cause, when = Cause((fault.cause,)), fault.when
             is_shared = isinstance(when, Once) or (isinstance(when, Recorded) and when.hits_all_targets)
             found[cause] = track.rate_per_s if is_shared else found[cause] + track.rate_per_s
-    for number, stratum in enumerate(totals.strata.all):
-        samples = totals.strata.all[totals.donors.get(number, number)].samples
-        if samples and samples[0].cause.is_overlap and stratum.members and not stratum.members.is_repair[0]:
-            found[samples[0].cause] += stratum.count / totals.strata.length_s
+    counts = np.array([one.count if one.members and not one.members.is_repair[0] else 0 for one in totals.strata.all])
+    for cause in (cause for cause in weights if cause.is_overlap):
+        harms = (weights[cause][:, subject] * totals.harm[:, subject, 0]).clip(0.0) * (counts > 0)
+        if harms.any():
+            per_episode = harms / np.maximum(counts, 1)
+            is_notable = per_episode > NOTABLE_EPISODE * np.average(per_episode, weights=harms)
+            found[cause] = float(counts[is_notable].sum()) / totals.strata.length_s
     return dict(found)
 
 

@@ -58,7 +58,7 @@ class Cause(NamedTuple):
     is_overlap: bool = False
     """Whether the requests failed only because several faults were active at once."""
     has_baseline: bool = False
-    """Whether these faults are so frequent that they are not told apart from the failures without a fault."""
+    """Whether these act at all times or so often that they are not told apart from the failures without a fault."""
 
     def __str__(self) -> str:
         if self.has_baseline or not self.names:

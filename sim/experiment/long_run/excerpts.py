@@ -10,7 +10,7 @@ from sim.engine.fault_free import without_disturbances
 from sim.experiment.long_run.ages import Ages
 from sim.experiment.long_run.load import Loads, can_be_thinned, steady_arrivals
 from sim.experiment.long_run.moves import Moves
-from sim.experiment.long_run.planned_work import Change, is_normal_state
+from sim.experiment.long_run.planned_work import Change, is_normal_state, is_permanent
 from sim.experiment.long_run.reaction import RUN_UP_S, Reaction
 from sim.experiment.long_run.segments import Lengths, Segments
 from sim.experiment.long_run.timeline import Roles, Spans, Timeline, Track
@@ -58,14 +58,21 @@ class Excerpts:
         self._healthy = replace(without_disturbances(model), faults=tuple(normal), chaos=None)
         self.preferred_leaders = Roles(model).preferred_leaders
 
+    @property
+    def standing_causes(self) -> set[str]:
+        """The entries of `failures` that act in every excerpt: the permanent ones, and those of `background`."""
+        frequent = (track.fault for track in self.background if track.fault)
+        permanent = (one for one in self._healthy.faults if isinstance(one.when, Once) and one.when.for_s is None)
+        return {fault.cause for fault in (*frequent, *permanent)}
+
     def _kept(self, normal: Iterable[Fault]) -> Iterator[Fault]:
         """Yield the faults that belong to the normal state, fitted into the warm-up of an excerpt."""
         for fault in normal:
             when = fault.when
             assert isinstance(when, Once)
-            if when.for_s is None or when.at_s + when.for_s >= self.model.run.duration_s:
-                yield replace(fault, when=Once(min(when.at_s, self.warmup_s)))
-            elif when.at_s + when.for_s <= self.warmup_s:
+            if is_permanent(when, self.model):
+                yield replace(fault, when=Once(min(when.at_s, self._reaction.normal_from_s)))
+            elif when.at_s + (when.for_s or 0.0) <= self._reaction.normal_from_s:
                 yield fault
 
     def window(self, timeline: Timeline, start_s: float, length_s: float, drain_s: float, number: int) -> Excerpt:

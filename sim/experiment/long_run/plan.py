@@ -65,6 +65,8 @@ class Plan:
     longest_outage_s: float
     outlasted_s: float
     """The excerpts outlast the timers up to this length, and meet them at any age."""
+    releases: frozenset[str] = frozenset()
+    """The entries of `rollouts` whose versions the model has in place of the scenario's own."""
 
     @property
     def episodes_per_s(self) -> float:

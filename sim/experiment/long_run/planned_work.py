@@ -93,6 +93,11 @@ def is_normal_state(fault: Fault, model: Model) -> bool:
     return when.for_s is None or not run.warmup_s < when.at_s + when.for_s < run.warmup_s + objective_period_s(model)
 
 
+def is_permanent(when: Once, model: Model) -> bool:
+    """Return whether a fault of the normal state lasts, instead of ending in the warm-up."""
+    return when.for_s is None or when.at_s + when.for_s >= model.run.duration_s
+
+
 def schedule_start_s(model: Model) -> float:
     """Return the time at which the first cycle of the schedules begins."""
     has_longer_cycle = schedule_cycle_s(model) > model.run.duration_s - model.run.warmup_s

@@ -14,18 +14,18 @@ from sim.model import Model, Service
 from sim.systems.rollouts import Rollout
 
 
-def with_released_versions(model: Model, tracks: Sequence[Track]) -> Model | None:
-    """Return the model whose services begin with the last version that their repeated rollouts have released.
-
-    Returns None if no service changes by that. A rollout that is stuck, or that rolls itself back, releases nothing.
-    """
-    changes = (track.fault for track in tracks if isinstance(track.fault, Change) and track.is_completed)
-    last_steps = (change.steps[-1] for change in changes)
-    repeated = [step for step in last_steps if isinstance(step, Rollout) and step.repeat_s]
-    released = model
-    for rollout in sorted(repeated, key=lambda one: one.at_s):
-        released = _with_version(released, rollout.service, rollout.number)
-    return None if (released.services, released.nodes) == (model.services, model.nodes) else released
+def with_released_versions(model: Model, tracks: Sequence[Track]) -> tuple[Model, frozenset[str]]:
+    """Return the model whose services begin with the last version that their repeated rollouts have released, and the
+    entries of `rollouts` that change it. A rollout that is stuck, or that rolls itself back, releases nothing."""
+    changes = [track.fault for track in tracks if isinstance(track.fault, Change) and track.is_completed]
+    causes = set[str]()
+    for change in sorted(changes, key=lambda one: one.first_s):
+        if isinstance(last := change.steps[-1], Rollout) and last.repeat_s:
+            released = _with_version(model, last.service, last.number)
+            if (released.services, released.nodes) != (model.services, model.nodes):
+                model = released
+                causes.add(change.cause)
+    return model, frozenset(causes)
 
 
 def _with_version(model: Model, name: str, number: int) -> Model:

@@ -143,8 +143,8 @@ class Sampler:
     def cause(self, segments: Segments | None) -> tuple[Cause, tuple[str, ...]]:
         """Return `Sample.cause` and `kinds` for the first segment, or for the time without any."""
         if segments is None:
-            frequent = {track.fault.cause for track in self.plan.excerpts.background if track.fault}
-            return Cause(tuple(sorted(frequent)), has_baseline=bool(frequent)), ()
+            standing = self.plan.excerpts.standing_causes | self.plan.releases
+            return Cause(tuple(sorted(standing)), has_baseline=bool(standing)), ()
         # A job that runs without any fault may be harmed by the next one.
         faults = self.timeline.faults_at(segments.start_s[0]) or self.timeline.faults_at(segments.end_s[0])
         if not faults:

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 import numpy as np
 
@@ -55,8 +56,9 @@ class Study:
         self._span_s, self._least_samples = span_s, least_samples
         self._timer_tests, self._overload_tests = TimerTests(), OverloadTests()
         plan = make_plan(model, self.pipeline.simulate, moves)
-        if released := with_released_versions(model, plan.tracks):
-            plan = make_plan(released, self.pipeline.simulate, moves)
+        released, releases = with_released_versions(model, plan.tracks)
+        if releases:
+            plan = replace(make_plan(released, self.pipeline.simulate, moves), releases=releases)
         while True:
             try:
                 self._start(plan)

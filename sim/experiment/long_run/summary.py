@@ -48,8 +48,8 @@ def estimate_long_run(
 
 def summarize(study: Study) -> LongRun:
     totals, subjects = study.totals(), study.plan.subjects
-    harm, periods, rates_per_s = totals.harm_of(), Periods(study, totals), episodes_per_s(totals)
-    causes = {cause: totals.harm_of(weights) for cause, weights in cause_weights(totals).items()}
+    harm, periods, weights = totals.harm_of(), Periods(study, totals), cause_weights(totals)
+    causes = {cause: totals.harm_of(own) for cause, own in weights.items()}
     budgets = {}
     for number in np.flatnonzero((totals.offered > 0.0) & ~subjects.is_question).tolist():
         reason = "; ".join(_doubts(study, totals, harm, number))
@@ -59,6 +59,7 @@ def summarize(study: Study) -> LongRun:
         objective, per_s = objectives.pop() if len(objectives) == 1 else (None, None)
         period_s = per_s or (MONTH_S if objective is None else run.duration_s - run.warmup_s)
         shares = _shares_of_causes({cause: own.estimate(number) for cause, own in causes.items()}, bad.value)
+        rates_per_s = episodes_per_s(totals, weights, number)
         items_per_s = float(subjects.rates_per_s[:, number].sum() * totals.offered[number])
         budgets[subjects.all[number]] = ErrorBudget(
             availability=Estimate(1.0 - bad.value, 1.0 - bad.high, 1.0 - bad.low, reason),

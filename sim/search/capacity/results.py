@@ -118,7 +118,7 @@ class Capacity(_PrintsAnswer):
     """The load that the search had found, if fresh runs refuted it and `load` is lower."""
     stopped_after: int = 0
     """The number of runs after which the budget or Ctrl-C ended the search, or 0. `load` is then the highest load that
-    held, its upper bound the lowest that failed, and nothing is confirmed."""
+    held, its upper bound the lowest that did not, and nothing is confirmed."""
 
     def is_long_run(self, goal: CapacityGoal | NoBacklogGrowthGoal) -> bool:
         """Return whether a condition was judged over months of faults at any load."""

@@ -103,6 +103,33 @@ def test_later_rounds_replace_the_released_version(change):
     assert changed.errors.value == pytest.approx(same.errors.value, rel=0.05)
 
 
+@pytest.mark.parametrize(
+    "entry",
+    ["rollouts.v2={service: api, at: 20s, repeat: 1d, change: {fail: 10%}}", "failures.v2={errors: api, at: 0s}"],
+)
+def test_what_acts_at_all_times_is_named_as_a_cause(entry):
+    assert str(next(iter(budget(SYSTEM, entry).causes))) == "v2 or no fault"
+
+
+def test_a_release_that_changes_nothing_is_not_named_for_the_failures_between_its_rounds():
+    found = budget(SYSTEM, "services.db.fail=1%", "rollouts.v2={service: api, at: 20s, repeat: 1d}")
+    assert str(next(iter(found.causes))) == "no fault"
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        ["registry=kubernetes", "failures.lost={crash: app-2, at: 0s}"],
+        ["registry={etcd: {lease: 30s}}", "failures.lost={crash: app-2, at: 2s, for: 60d}"],
+        ["services.api.start={boot: 40s}", "failures.lost={crash: api, at: 0s, for: 1s}"],
+    ],
+)
+def test_the_reaction_to_a_fault_of_the_normal_state_is_not_normal(changes):
+    proxy = "services.proxy={steps: [{call: api}]}", "traffic.users.to=proxy"
+    servers = "nodes.app={count: 3}", "services.api.nodes=app", "services.api.instances=3"
+    assert budget(SYSTEM, *proxy, *servers, *changes).availability.value > 0.9999
+
+
 def test_a_daily_deployment_keeps_its_time_of_day():
     deployment = "rollouts.v2={{service: api, by: recreate, at: {}, repeat: 1d}}".format
     night, noon = (costs(budget(SYSTEM, BOOT, NIGHT_FIRST, deployment(at)))["v2"] for at in ("20s", "12h"))

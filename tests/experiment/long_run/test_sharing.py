@@ -12,7 +12,7 @@ from sim.experiment.long_run.summary import estimate_long_run
 from sim.experiment.long_run.timeline import Roles
 from sim.experiment.running import side_by_side
 from sim.experiment.running.side_by_side import Runner, run_side_by_side
-from tests.experiment.long_run.budgets import model_of
+from tests.experiment.long_run.budgets import HOUR_S, budget, costs, model_of
 
 SERVERS = """
 run: {duration: 20s}
@@ -122,6 +122,17 @@ def test_followers_share_a_role_but_owners_of_partitions_do_not(store, command, 
     model = model_of(WITH_STORE, f"stores.db={store}", *calls)
     roles = [Roles(model).of_instance[one.name] for own in model.services if own.name == "db" for one in own.instances]
     assert sorted(map(roles.count, set(roles))) == sizes
+
+
+@pytest.mark.slow
+def test_only_the_overlaps_that_lose_the_quorum_count_as_episodes():
+    """A third member fails while two of five are down. The quorum returns with the first of three repairs."""
+    changes = "stores.db={etcd: {nodes: data, members: 5}}", "services.api={steps: [{call: db.get, timeout: 2s}]}"
+    found = budget(WITH_STORE, *changes, "failures.dies.mttr=exponential(12h)")
+    down = 0.5 / 10.5
+    two_are_down = 10 * down**2 * (1 - down) ** 3
+    expected = two_are_down * 3 * 30 / 10, 4 * HOUR_S
+    assert costs(found)["dies (several at once)"] == pytest.approx(expected, rel=0.15)
 
 
 def test_the_leader_of_the_excerpts_has_its_own_role():

@@ -85,7 +85,7 @@ def _capacity_remarks(capacity: Capacity) -> Iterator[str]:
     if capacity.stopped_after:
         yield (
             f"This is a partial answer after {capacity.stopped_after} runs: the range is from the highest load "
-            "that held to the lowest that failed, and nothing is confirmed on fresh seeds. "
+            "that held to the lowest that did not, and nothing is confirmed on fresh seeds. "
             f"--budget {max(5 * capacity.stopped_after, 100)}runs searches further."
         )
     if capacity.outlook and (beyond := capacity.outlook.extrapolation(capacity.total_per_s.value)):
@@ -160,6 +160,8 @@ def _busiest_text(capacity: Capacity) -> str:
     if busiest is None:
         return "no resource was seen to saturate"
     label = busiest.label if busiest.utilization >= HALF else f"{busiest.label}, but far from saturated"
+    if capacity.is_long_run(capacity.binding):  # a fault or a new version may load the system far more than that
+        label = f"{busiest.label} in the runs, without the long run's faults and releases"
     return f"{label}: {busiest.name} at {utilization_text(busiest.utilization)}"
 
 
