@@ -1,4 +1,4 @@
-"""The limits of the input of `dsim fit`, and the errors that name them. `docs/guide/input-limits.md` lists them."""
+"""The limits of the input of `dsim fit`, and the errors that name them. `docs/reference/input-limits.md` lists them."""
 
 from typing import NamedTuple
 

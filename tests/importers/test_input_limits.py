@@ -232,6 +232,6 @@ def test_a_report_has_no_local_path(tmp_path) -> None:
 
 
 def test_the_documented_limits_are_those_of_the_code() -> None:
-    page = (Path(__file__).parents[2] / "docs/guide/input-limits.md").read_text("utf-8")
+    page = (Path(__file__).parents[2] / "docs/reference/input-limits.md").read_text("utf-8")
     limits = [value for name, value in vars(input_limits).items() if name.endswith("_SIZE") or name.startswith("MAX_")]
     assert all(f"| {limit:,}" in page if isinstance(limit, int) else f"| {limit}" in page for limit in limits)

@@ -14,7 +14,7 @@ from tools.reference import DOCS
 
 pytestmark = pytest.mark.slow
 
-PAGES = ("python", "from-simpy", "own-logic", "stepping", "processes")
+PAGES = ("python", "own-logic", "processes")
 START = """\
 import sim
 from sim.build import call, cpu, exponential, poisson

@@ -101,7 +101,7 @@ def test_a_restarted_client_finds_the_primary_at_once(store):
 
 
 def test_the_manual_lists_the_commands_of_redis():
-    table = (ROOT / "docs/guide/redis.md").read_text("utf-8").partition("## Commands")[2].split("\n\n")[1]
+    table = (ROOT / "docs/guide/data.md").read_text("utf-8").partition("## Commands")[2].split("\n\n")[1]
     assert sorted(table.split("`")[1::2]) == sorted(SUPPORTED)
 
 

@@ -188,6 +188,8 @@ def python_tutorial() -> None:
     )
     exec("saved = sim.load_results('runs/shop')", names)
     show(names, *(f"saved.{table}().equals(results.{table}())" for table in tables))
+    exec(code_blocks("docs/guide/own-logic.md", "python")[0], names)
+    show(names, "shop.to_yaml()")
 
 
 WALKTHROUGHS: dict[str, Callable[[], None]] = {

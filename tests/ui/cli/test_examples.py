@@ -59,16 +59,14 @@ def blocks(document: Path) -> list[tuple[str, str]]:
 
 
 SLOW_GUIDES = [
-    "asgi", "balancing", "breakdown", "capacity", "challenges", "counterexamples", "data", "decisions", "downtime",
-    "exploring", "extending", "failures", "load-tests", "maelstrom", "networks", "nodes", "notebooks", "own-logic",
-    "processes", "python", "reading-results", "recovery", "redis", "registries", "resources", "sweeps", "traces",
-    "tutorial",
+    "asgi", "balancing", "breakdown", "capacity", "counterexamples", "course", "data", "decisions", "downtime",
+    "exploring", "extending", "failures", "load-tests", "maelstrom", "networks", "nodes", "own-logic", "processes",
+    "python", "reading-results", "recovery", "registries", "resources", "sweeps", "traces", "tutorial",
 ]  # fmt: skip
 SLOW_REFERENCES = ["long-runs", "saved-results", "statistics"]
 SLOW_PAGES = [*(f"guide/{name}" for name in SLOW_GUIDES), *(f"reference/{name}" for name in SLOW_REFERENCES)]
 SLOW_AS_WRITTEN = [
     "guide/experiments",
-    "guide/from-simpy",
     "guide/regions",
     "guide/sharding",
     "guide/workloads",
