@@ -197,7 +197,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         Counts cover the measured items and are means per run. Latencies are those of the successful items of all runs,
         in seconds from the start of the original request. `backlog_s` is the longest wait before work began, as a
         mean over the runs.
-        docs/reference/flows.md defines the columns.
+        docs/guide/resources.md defines the columns.
 
         Args:
             each: return one row per replication instead, with `replication` in the index.
@@ -209,7 +209,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         `held` is the mean number of the resource's units that the flow held, and `waiting` the mean number of its
         requests or jobs that waited; `wait_mean_s` is their mean wait in seconds. Probes and retries are included.
-        The busiest resource comes first. docs/reference/resources.md defines the columns.
+        The busiest resource comes first. docs/guide/resources.md defines the columns.
         """
         return resources_table(self)
 
@@ -230,7 +230,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
 
         Vertices are zones, racks or those of a topology, with `nodes`, `sources`, `host`, and where known `zone` and
         coordinates. Each direction of a link is an edge with `latency_s`, `bandwidth_bps`, `utilization` (0 to 1),
-        `carried_bps` and `queue_mean`; loads are nan without a bandwidth. docs/guide/network-graphs.md lists all.
+        `carried_bps` and `queue_mean`; loads are nan without a bandwidth. docs/guide/networks.md lists all.
 
         Raises: DsimError if the variant has no network.
         """
@@ -249,7 +249,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
     def registry(self, each: Literal["death", "view", "return", "outage", "handoff"] | None = None) -> "pd.DataFrame":
         """Return service-discovery metrics, one row per variant and measure, with 95 % intervals. Times are in seconds.
 
-        `seen` and `unseen` count the completed and uncompleted events behind a time. docs/reference/registries.md
+        `seen` and `unseen` count the completed and uncompleted events behind a time. docs/guide/registries.md
         defines the measures.
 
         Args:
@@ -305,7 +305,7 @@ class Results(Replications, NotebookDisplay, HidesInternals):
         it).
 
         The columns are the share of good requests, nines, error budget and burn rate against `slo: {availability: …}`,
-        the number of downtimes, and MTTR and MTBF in seconds, with 95 % intervals. docs/reference/availability.md
+        the number of downtimes, and MTTR and MTBF in seconds, with 95 % intervals. docs/guide/downtime.md
         defines them.
 
         Args:

@@ -11,12 +11,12 @@ LISTED = [line.split(maxsplit=2) for line in Path(__file__).with_name("timers.tx
 
 
 def test_every_timer_is_listed() -> None:
-    advice = "give a new timer its own phase, and add it to tests/tidy/timers.txt and internals/semantics.md"
+    advice = "give a new timer its own phase, and add it to tests/tidy/timers.txt and docs/reference/semantics.md"
     assert site_counts() == {module: int(count) for module, count, _ in LISTED}, advice
 
 
 def test_the_reference_has_a_row_for_each_group() -> None:
-    page = (SOURCE.parent / "internals/semantics.md").read_text("utf-8")
+    page = (SOURCE.parent / "docs/reference/semantics.md").read_text("utf-8")
     section = page.partition("\n## Periodic timers\n")[2].partition("\n## ")[0]
     assert set(re.findall(r"(?m)^\| ([a-z ]+) \|", section)[1:]) == {group for _, _, group in LISTED}
 

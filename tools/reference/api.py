@@ -167,7 +167,7 @@ interact(latency, percent=IntSlider(100, min=50, max=200, step=50))
 ~~~
 
 The [notebooks of the course](../../../notebooks/README.md) import these names, beside the [functions](index.md) and the
-[builder](builder.md). [The guide to notebooks](../../guide/notebooks.md) covers tables, plots and the live page.
+[builder](builder.md). [The Python guide](../../guide/python.md) covers tables, plots and the live page.
 """
 Definition = tuple[ast.stmt, str]
 """A statement that defines a name, and its docstring."""

@@ -18,7 +18,7 @@ Check this page before you trust a result. Each row says how closely dsim follow
 - **approximated**: it is simulated with the stated simplification;
 - **absent**: it is not simulated.
 
-[Semantics](../../internals/semantics.md) has the exact rules, and
+[Semantics](semantics.md) has the exact rules, and
 [Evidence](../../tests/validation/README.md) lists the tests of each feature.
 `dsim report` lists the rows whose keys its scenario uses; `a: b` means `b` anywhere below `a`, and
 `a.b` directly below it. Simplifications that are likely to change a result are also
@@ -34,7 +34,7 @@ LIMITS = """\
 - Common random numbers cover each request's own work and messages, not effects of the system's state.
 - Time series count everything that happens in a window, including requests outside the measured period.
 - `max_in_flight` counts requests. Abandoned attempts stop a run only when they fill the engine's one million rows.
-- [`dsim explain`](explain.md) accounts for neither queueing nor crashes.
+- [`dsim explain`](../guide/explain.md) accounts for neither queueing nor crashes.
 """
 
 EVIDENCE = """\

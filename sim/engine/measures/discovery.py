@@ -1,4 +1,4 @@
-"""The measures of service discovery and coordination. docs/reference/registries.md defines them.
+"""The measures of service discovery and coordination. docs/guide/registries.md defines them.
 
 A time is the mean over the events of all runs. An event that was not over when its instance returned or the run ended
 is left out, and a note says so. A total is the mean over the runs, each from time 0.

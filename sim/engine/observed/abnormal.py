@@ -1,6 +1,6 @@
 """Find the periods in which a count of bad items, or a level such as a latency, is above normal.
 
-docs/reference/recovery.md gives the thresholds.
+docs/guide/recovery.md gives the thresholds.
 """
 
 import math

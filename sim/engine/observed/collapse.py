@@ -2,7 +2,7 @@
 it any more and no backlog is draining.
 
 After an incident, that is a run which has not recovered (`impacts`). Without one, there is nothing to recover from, and
-the run is compared with its own start. docs/reference/recovery.md gives the thresholds.
+the run is compared with its own start. docs/guide/recovery.md gives the thresholds.
 """
 
 import math

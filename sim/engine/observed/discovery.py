@@ -1,6 +1,6 @@
 """Service-discovery metrics: how long clients took to notice a dead instance, and how stale their server lists were.
 
-Each is measured over one replication, from time 0 to its duration (see docs/reference/registries.md):
+Each is measured over one replication, from time 0 to its duration (see docs/guide/registries.md):
 
 death
     An instance goes down. If it had been asked to stop, this is a stop, timed from the request.

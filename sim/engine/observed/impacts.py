@@ -1,7 +1,7 @@
 """What each incident cost a flow or a queue, and when that was normal again.
 
 This is the only definition of recovery. The table of incidents, the measures, the alerts and the searches all read it.
-docs/reference/recovery.md describes it for users.
+docs/guide/recovery.md describes it for users.
 """
 
 import math

@@ -37,7 +37,7 @@ NODE_SCALER, NODE_ADDED, NODE_REMOVED = "cluster autoscaler", "node_added", "nod
 
 
 class JournalEntry(NamedTuple):
-    """One control-plane event. docs/reference/registries.md lists the components and events."""
+    """One control-plane event. docs/guide/registries.md lists the components and events."""
 
     time_s: float
     component: str

@@ -1,6 +1,6 @@
 """Availability reports for each traffic class end to end, and for each service as its callers see it.
 
-docs/reference/availability.md defines each number and names its source.
+docs/guide/downtime.md defines each number and names its source.
 """
 
 import math

@@ -1,6 +1,6 @@
 """Divide consumers, channel workers, relays, pools, links and locks among endpoints and flows.
 
-docs/reference/resources.md says how each kind is divided.
+docs/guide/resources.md says how each kind is divided.
 """
 
 from collections import defaultdict

@@ -1,6 +1,6 @@
 """Divide the resources of instances and nodes among the calls that they serve.
 
-docs/reference/resources.md says how each kind is divided.
+docs/guide/resources.md says how each kind is divided.
 """
 
 __lazy_modules__ = ["sim.experiment.selection.routing"]

@@ -1,1 +1,1 @@
-"""The scorecard: the one table from which every verdict follows. docs/reference/scorecard.md explains it."""
+"""The scorecard: the one table from which every verdict follows. docs/reference/statistics.md explains it."""

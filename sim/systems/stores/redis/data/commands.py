@@ -99,7 +99,7 @@ class CommandKind(NamedTuple):
 def command_kind(name: str) -> CommandKind:
     """Look up a command by its name in lower case. An unsupported one ends the run."""
     if name not in SUPPORTED:
-        refuse(name, _ADVICE.get(name.partition(" ")[0], "docs/guide/redis.md lists the supported commands"))
+        refuse(name, _ADVICE.get(name.partition(" ")[0], "docs/guide/data.md lists the supported commands"))
     if name in GROUPS["Lua"] and not find_spec("lupa"):
         advice = "install dsim with the extra `lua`, which a browser cannot run, or register a Python function"
         end_run(DsimError(f"the Redis command {name} needs Lua; {advice}"))
