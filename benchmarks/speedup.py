@@ -191,7 +191,7 @@ def compare_versions(name: str, versions: list[Version], day_replications: int) 
     memory = " → ".join(f"{result['peak_mb']:.0f} MB" for result in rounds[-1])
     print(f"| {case.label} | {old_s:.3g} s | {new_s:.3g} s | {old_s / new_s:.2f} | {memory} |", flush=True)
     for metric in METRICS if name == "day" else ():
-        old, new = ("{:.6g} [{:.6g}, {:.6g}]".format(*result["estimates"][metric]) for result in rounds[0])
+        old, new = ("{:.6g} ± {:.2g}".format(*result["estimates"][metric]) for result in rounds[0])
         print(f"| {metric} | {old} | {new} | | |")
     return float(old_s / new_s)
 

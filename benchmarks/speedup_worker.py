@@ -20,12 +20,13 @@ def run_case(text: str, settings: dict[str, str], seeds: list[int], replications
     for seed in seeds:
         results = sim.run(scenario, seed=seed, variants=scenario.variants[:1], replications=replications, workers=1)
     cpu_s = (time.process_time() - started_s) / len(seeds) / replications
-    estimates = results._estimates(results.variants[0], results.sources[0])
     peak_mb = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (2**20 if sys.platform == "darwin" else 2**10)
+    summary = dict(results.summary().iloc[0]) if replications > 1 else {}  # pandas would add to the peak memory
+    half_widths = {name: summary[column] for name in summary if (column := f"{name}_half_width") in summary}
     return {
         "cpu_s": cpu_s,
         "peak_mb": peak_mb,
-        "estimates": {name: (e.value, e.low, e.high) for name, e in estimates.items()},
+        "estimates": {name: (summary[name], half_width) for name, half_width in half_widths.items()},
     }
 
 
