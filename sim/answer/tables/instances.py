@@ -129,5 +129,6 @@ def _most_different(totals: np.ndarray, is_stopped: np.ndarray) -> tuple[float, 
             texts.append(f"their mean latency is {time_text(means_s[position])}, against {usual} at the others")
         # That a stopped instance fails its usual share of the calls is no news.
         if (size := calls if is_stopped[position] else max(calls, failures, slowness)) >= 1.0:
-            found.append((float(size), position, ", and ".join(texts)))
+            # Its callers may see other figures, because they time out while it works on.
+            found.append((float(size), position, f"on the server side, {', and '.join(texts)}" if texts else ""))
     return max(found, default=None)
