@@ -87,8 +87,6 @@ def all_in(thing: Any) -> Iterator[Any]:
 
 BLOCKS = CachedBlock, MergeVersions, OriginCache
 """The steps of caches, which have no instructions of their own but those of a choice and a hook."""
-EFFECT_STEPS = [kind for kind in KINDS if issubclass(kind, EffectStep)]
-"""`tests/validation/effects` compares their compiled and interpreted runs."""
 
 
 def test_the_everything_scenario_uses_every_feature() -> None:
@@ -97,7 +95,9 @@ def test_the_everything_scenario_uses_every_feature() -> None:
     process run in Python, like the scenario's behaviour."""
     found = list(all_in([model_of(name) for name in (*NAMES[:2], *AT_SCALE)]))
     classes = {type(thing) for thing in found}
-    written = [kind for kind in KINDS if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *BLOCKS, *EFFECT_STEPS)]
+    # `tests/validation/effects` compares the steps of effects. Some of them are imported on first use.
+    others = (kind for kind in KINDS if not issubclass(kind, EffectStep))
+    written = [kind for kind in others if kind not in (*NEED_A_STORE, Mutex, RunProcess, Crash, *BLOCKS)]
     # The kernel runs `once` as a trace, and `rate_table` as steps.
     arrivals = [kind for name, kind in ARRIVALS.items() if name not in ("once", "rate_table")]
     unused = [cls.__name__ for cls in (*written, *arrivals, *DISTRIBUTIONS.values()) if cls not in classes]

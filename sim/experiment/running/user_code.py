@@ -8,6 +8,7 @@ import pickle
 import re
 import sys
 from collections.abc import Collection, Iterable
+from threading import Lock
 from typing import TYPE_CHECKING, Any, NamedTuple
 from uuid import uuid4
 
@@ -114,6 +115,10 @@ def this_process() -> tuple[str, int]:
     return _TOKEN, os.getpid()
 
 
+_packing = Lock()
+"""cloudpickle has one list of the modules that it pickles by value, which the threads of a long run would share."""
+
+
 class PackedCode(NamedTuple):
     """User code with the present values of the variables that it reads, also in the user's own modules."""
 
@@ -122,6 +127,11 @@ class PackedCode(NamedTuple):
 
     @classmethod
     def pack(cls, code: UserCode, advice: str = "run it with workers=1") -> PackedCode:
+        with _packing:
+            return cls(this_process(), cls._pickled(code, advice))
+
+    @staticmethod
+    def _pickled(code: UserCode, advice: str) -> bytes:
         import cloudpickle
 
         by_value = cloudpickle.list_registry_pickle_by_value()
@@ -136,7 +146,7 @@ class PackedCode(NamedTuple):
         for module in own:
             cloudpickle.register_pickle_by_value(module)
         try:
-            return cls(this_process(), cloudpickle.dumps(code))
+            return bytes(cloudpickle.dumps(code))
         except Exception as error:
             names = ", ".join(name for _, name in code)
             raise DsimError(f"{names} cannot be sent to other processes: {error}; {advice}") from error

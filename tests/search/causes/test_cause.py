@@ -185,7 +185,9 @@ def test_a_rerun_that_the_simulator_refuses_is_skipped() -> None:
     assert cause.reruns and not cause.is_confirmed and not cause.tried
 
 
-def test_a_rerun_whose_health_checks_exceed_the_budget_is_not_started() -> None:
+def test_a_rerun_whose_health_checks_exceed_the_budget_is_not_started(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The estimate is that of checks which are all simulated, as they are if latencies are random."""
+    monkeypatch.setattr("sim.engine.control.quiescence.ENABLED", False)
     text = """
 run: {duration: 24h, warmup: 0s, replications: 2}
 services: {web: {instances: 8, io: 1ms}}

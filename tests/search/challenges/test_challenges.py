@@ -102,6 +102,7 @@ def test_a_simulation_is_limited(challenge, monkeypatch):
 
 def test_health_checks_are_limited(challenge, monkeypatch):
     monkeypatch.setattr("sim.search.challenges.control_limit.MAX_CONTROL_EVENTS", 1000)
+    monkeypatch.setattr("sim.engine.control.quiescence.ENABLED", False)  # skipped checks need no limit
     grade = challenge.grade(changes={"traffic.users.health": "{haproxy: {interval: 1ms}}"})
     assert "control-plane events" in grade.problems[0]
 

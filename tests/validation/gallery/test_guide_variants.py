@@ -1,6 +1,7 @@
 """In the manual, each key that a variant changes has an effect, or the text says why not."""
 
 import re
+from pathlib import Path
 
 import pytest
 
@@ -9,7 +10,7 @@ from tests.ui.cli.test_examples import DOCUMENTS, blocks
 from tests.validation.gallery.reverted_keys import reverted_keys
 
 EXAMPLES = [
-    pytest.param(document.read_text("utf-8"), text, id=f"{document.stem}-{number}")
+    pytest.param(document, text, id=f"{document.stem}-{number}")
     for document in DOCUMENTS
     for number, (language, text) in enumerate(blocks(document))
     if language == "yaml" and text.startswith("scenario:") and re.search("^variants:", text, re.MULTILINE)
@@ -17,6 +18,7 @@ EXAMPLES = [
 EXPLAINED = {
     ("round_robin", "balance"): "round_robin} # the default",
     ("read_2s", "read_timeout"): "A timeout of 2 s changes nothing.",
+    ("autoscaled", "min"): "`min` has no effect in this run",
     ("keeps_its_list", "lease"): "the length of the lease no longer matters",
 }
 """The words with which a page explains a key without effect, by the variant and the last part of the key."""
@@ -34,9 +36,13 @@ variants:
 """
 
 
-@pytest.mark.parametrize("page, example", EXAMPLES)
-def test_each_changed_key_has_an_effect(page: str, example: str) -> None:
-    inert = [found for found in reverted_keys(load_text(example, "example")) if found.is_inert]
+@pytest.mark.parametrize("document, example", EXAMPLES)
+def test_each_changed_key_has_an_effect(document: Path, example: str, tmp_path: Path) -> None:
+    for _, text in blocks(document):  # an example may include another one
+        if name := re.match(r"scenario: (\S+)", text):
+            (tmp_path / f"{name[1]}.yaml").write_text(text, "utf-8")
+    page = document.read_text("utf-8")
+    inert = [found for found in reverted_keys(load_text(example, "example", folder=tmp_path)) if found.is_inert]
     for found in inert:
         if not any(other.variant == found.variant and other.key.startswith(f"{found.key}.") for other in inert):
             reason = EXPLAINED.get((found.variant, found.key.rpartition(".")[2]))
