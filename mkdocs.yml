@@ -99,7 +99,7 @@ nav:
       - reference/python/plugins.md
       - reference/python/notebooks.md
       - reference/statistics.md
-      - reference/long-runs.md
+      - reference/sampled-runs.md
       - reference/remedies.md
       - reference/semantics.md
       - reference/analyses.md

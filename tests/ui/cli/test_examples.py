@@ -63,7 +63,7 @@ SLOW_GUIDES = [
     "exploring", "extending", "failures", "load-tests", "maelstrom", "networks", "nodes", "own-logic", "processes",
     "python", "reading-results", "recovery", "registries", "resources", "sweeps", "traces", "tutorial",
 ]  # fmt: skip
-SLOW_REFERENCES = ["long-runs", "saved-results", "statistics"]
+SLOW_REFERENCES = ["sampled-runs", "saved-results", "statistics"]
 SLOW_PAGES = [*(f"guide/{name}" for name in SLOW_GUIDES), *(f"reference/{name}" for name in SLOW_REFERENCES)]
 SLOW_AS_WRITTEN = [
     "guide/experiments",
