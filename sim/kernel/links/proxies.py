@@ -118,7 +118,7 @@ def wait_for_body(S, row, owner, event, delay_s):
         packets.wake_waiter(S, owner)  # the proxy has given that attempt up
     body.waiter, body.waiter_generation, body.waiter_state = row, S.task[row].generation, S.task[row].state
     body.event, body.delay = event, delay_s
-    trace_event(S, path_codes.TASK_WAITS, row, S.packet[body.packet - 1].wait)
+    trace_event(S, path_codes.BODY_WAITS, row, owner)
     return True
 
 

@@ -29,6 +29,7 @@ from sim.kernel.paths.totals import add_item
 from sim.kernel.rpc.latency import network_site
 from sim.kernel.state import codes
 from sim.kernel.state import path_codes as kinds
+from sim.kernel.state.bodies import body_under_way
 from sim.kernel.state.codes import NONE, OK
 from sim.kernel.state.tables import STATE
 from sim.kernel.transport.packets import client_location, is_host_down, is_reachable
@@ -148,19 +149,30 @@ def begin_disk_operation(S, row):
     task.path = with_work(S, path, task_label(S, kinds.DISK, row), task.finish / speed if speed > 0.0 else np.inf)
 
 
-@kernel(void, STATE, i8, i8, f8)
-def begin_wait(S, row, kind, time_s):
+@kernel(void, STATE, i8, i8, i8, f8)
+def begin_wait_on_edge(S, row, kind, edge, time_s):
     task = S.task[row]
     if task.state == codes.IN_IO and kind in (kinds.BANDWIDTH, kinds.CALL_BANDWIDTH):
         # It moves a body, whose step has the name "upload" or "download", and has already advanced `pc`.
         label = make_label(kinds.STEP, S.instance[task.instance].service, task.pc - 1)
     elif kind >= kinds.NETWORK:
-        label = edge_label(S, kind, task.edge)
+        label = edge_label(S, kind, edge)
     elif kind == kinds.PAUSED and task.state == codes.REPLYING:
         label = make_label(kind, S.instance[task.client_instance].service, 0)
     else:
         label = task_label(S, kind, row)
     task.path = in_call(S, extended_at(S, task.path, label, time_s), paths_of(S).task_call[row])
+
+
+@kernel(void, STATE, i8, i8, f8)
+def begin_wait(S, row, kind, time_s):
+    begin_wait_on_edge(S, row, kind, S.task[row].edge, time_s)
+
+
+@kernel(void, STATE, i8, i8)
+def begin_wait_for_body(S, row, owner):
+    """Charge the wait for a body that proxies stream to the leg on which that body travels."""
+    begin_wait_on_edge(S, row, S.packet[body_under_way(S, owner)].wait, S.task[owner].edge, S.now)
 
 
 @kernel(void, STATE, i8)

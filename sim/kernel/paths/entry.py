@@ -157,6 +157,8 @@ def handle_event(address, row, key, value, time_s, event):
         begin_request(S, row)
     elif event == kinds.TASK_HAS_WAITED:
         calls.begin_wait(S, row, value, time_s)
+    elif event == kinds.BODY_WAITS:
+        calls.begin_wait_for_body(S, row, value)
     elif event >= kinds.MESSAGE_SENT:
         follow_job_event(S, event, row, value)
     elif event >= kinds.STEP_BEGINS:

@@ -32,7 +32,8 @@ UNSAMPLED = 1
     ROW_TAKEN,  # value: the relay's task
     ROW_RETURNED,  # the same
     ROW_ENDS,  # value: the outcome
-) = range(32, 60)
+    BODY_WAITS,  # value: the attempt whose streamed body the task waits for
+) = range(32, 61)
 
 (
     STEP,  # subject: the instruction, whose step says what it waits for

@@ -25,6 +25,7 @@ from sim.kernel.state.events import schedule
 from sim.kernel.state.hooks import distribution_data
 from sim.kernel.state.rows import allocate_row, free_row, signal_operation_ended
 from sim.kernel.state.tables import NODES, STATE, annex
+from sim.kernel.state.traces import trace_event
 from sim.kernel.transport import routes, tracing
 from sim.kernel.transport.routes import AT_ONCE, NO_ROUTE
 
@@ -87,6 +88,8 @@ def wake_waiter(S, owner):
     body = annex(S).body[body_row(S, owner)]
     if body.waiter != NONE and S.task[body.waiter].state == body.waiter_state:
         schedule(S, S.now + body.delay, DATA, body.event, body.waiter, body.waiter_generation)
+        if body.delay > 0.0 and S.task[body.waiter].generation == body.waiter_generation:
+            trace_event(S, path_codes.TASK_WAITS, body.waiter, path_codes.NETWORK)
     body.waiter = NONE
 
 

@@ -9,6 +9,7 @@ import numpy as np
 from sim.core.compiled.jit import b1, f8, i8, kernel, void
 from sim.kernel.state import codes
 from sim.kernel.state import path_codes as kinds
+from sim.kernel.state.bodies import body_row, body_under_way, has_waiter
 from sim.kernel.state.codes import NONE
 from sim.kernel.state.tables import STATE, annex
 from sim.kernel.state.traces import trace_event
@@ -52,7 +53,9 @@ def change_wait(S, p, kind):
     packet = S.packet[p]
     packet.queued_s += S.now * (int(packet.wait == kinds.BANDWIDTH) - int(kind == kinds.BANDWIDTH))
     packet.wait = kind
-    if is_followed(S, p) and not packet.here:
+    if packet.is_body and body_under_way(S, packet.task) == p and has_waiter(S, packet.task):
+        trace_event(S, kinds.BODY_WAITS, annex(S).body[body_row(S, packet.task)].waiter, packet.task)
+    elif is_followed(S, p) and not packet.here:
         trace_event(S, kinds.TASK_WAITS, packet.task, kind)
     elif packet.kind == codes.PARCEL:
         trace_upload(S, p, kind)

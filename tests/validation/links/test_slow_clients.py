@@ -5,7 +5,7 @@ import pytest
 import sim
 from sim.engine import simulate
 from sim.model.steps.body import BodyTransfer
-from tests.marks import slow_for
+from tests.marks import slow_except, slow_for
 
 SYSTEM = """
 run: {duration: 10s, warmup: 0s, drain: 10min, replications: 1}
@@ -205,3 +205,30 @@ def test_the_breakdown_of_a_download_with_backpressure_names_the_network():
     changes = behind("haproxy") | {"services.app.profile": "gunicorn", "services.app.response": "30MB"}
     parts = sim.run(load(changes), workers=1).select(source="users").breakdown().table().reset_index()
     assert parts[parts.activity == "network"].value.sum() == pytest.approx(12.0, rel=0.01)
+
+
+SLOW_LEGS = {
+    "bandwidth": {"bandwidth": "20Mbps", "latency": "5ms"},
+    "window": {"bandwidth": "10Gbps", "latency": "200ms"},
+    "loss": {"bandwidth": "1Gbps", "latency": "5ms", "loss": "1%"},
+}
+
+
+@pytest.mark.parametrize("link", slow_except(SLOW_LEGS, ["bandwidth"]))
+@pytest.mark.parametrize("direction", ["request", "response"])
+@pytest.mark.parametrize("server", ["gunicorn", "go-net-http"])
+@pytest.mark.parametrize("path", slow_except(PATHS[1:], [("haproxy",), ("haproxy", "envoy")]), ids="-".join)
+def test_the_breakdown_charges_a_transfer_to_its_slow_leg(path, server, direction, link):
+    """The slow link lies before each of the services in turn. A blocking worker's transfer is a step of its own."""
+    names = [*(f"proxy{number}" for number in range(len(path))), "app"]
+    system = behind(*path) | {"services.app.profile": server, f"services.app.{direction}": "20MB"}
+    system |= {"network.zones": ["near", "far"], "network.across_zones": SLOW_LEGS[link], "network.transport": "tcp"}
+    system |= {"traffic.users.bandwidth": None, "traffic.users.from": {"zone": "far"}}
+    for position, (caller, callee) in enumerate(zip(["users", *names], names, strict=False)):
+        changes = dict(system)
+        for index, name in enumerate(names):
+            changes[f"services.{name}.zone"] = "far" if index < position else "near"
+        parts = sim.run(load(changes), workers=1).select(source="users").breakdown().table().reset_index()
+        in_network = parts[(parts.activity == "network") & ~parts.detail.isin(["upload", "download"])]
+        elsewhere = in_network[(in_network.place != callee) | ~in_network.detail.str.endswith(f"from {caller}")]
+        assert elsewhere.value.sum() < 0.01 * parts.value.sum(), (callee, elsewhere[["place", "detail", "value"]])
