@@ -13,6 +13,8 @@ from sim.engine.observed.journal import VIEW, JournalEntry
 from sim.engine.observed.outline import Outline
 from sim.engine.observed.run import Run
 from sim.model import Fault, Model
+from sim.model.steps.origin_cache import OriginCache
+from sim.model.steps.step import calls_in, walk_steps
 from sim.systems.failures.impairment import Impairment
 from sim.systems.registries.election import Election
 from sim.systems.sharding.router import shard_maps
@@ -83,7 +85,10 @@ class CausalLog:
             self._parts[auxiliary.owner].append(auxiliary.name)
         self.elections = {(one.store, one.service) for one in model.components if isinstance(one, Election)}
         """The store and the service of each leader election."""
-        self._caching = {cache.store or cache.client for cache in outline.caches}
+        self.caches = {(cache.store or cache.client, cache.service) for cache in outline.caches}
+        """The service or store that holds each cache, and the service that gets its misses."""
+        self.caches.update(_origin_caches(model))
+        self._caching = {holder for holder, _ in self.caches}
         self._spare_changes = defaultdict[str, list[JournalEntry]](list)
         for line in (*run.logged("off"), *run.logged("starting")):
             self._spare_changes[line.subject].append(line)
@@ -240,3 +245,11 @@ def _link_replacement(listed: Event, dropped: Collection[Event]) -> None:
     own = (one for one in dropped if (one.component, one.service) == (listed.component, listed.service))
     if missing := next((one for one in own if one.until_s > listed.time_s), None):
         listed.kind, listed.cause, missing.until_s = "replaced", missing, listed.time_s
+
+
+def _origin_caches(model: Model) -> Iterator[tuple[str, str]]:
+    """Yield each service that answers a share of its requests itself and starts empty, with its origin."""
+    for service in model.services:
+        for step in walk_steps(service.steps):
+            if isinstance(step, OriginCache):
+                yield from ((service.name, call.service) for call in calls_in([step]))

@@ -154,9 +154,9 @@ class EventSelection:
         found |= {
             one.broker for service in self.log.model.services if service.name in places for one in service.consumes
         }
-        for cache in () if is_unreachable else self.log.outline.caches:
-            if places & downstream_services(self.log.run, cache.service):
-                found.add(cache.store or cache.client)
+        for holder, backend in () if is_unreachable else self.log.caches:
+            if places & downstream_services(self.log.run, backend):
+                found.add(holder)
         auxiliaries = self.log.auxiliaries.values()
         return found | {one.name for one in auxiliaries if one.explains_outages and one.owner in places}
 

@@ -12,11 +12,10 @@ from sim.answer.causes.link import Link
 from sim.answer.why.event_kinds import FAULT, KINDS, OF_MEMBER
 from sim.answer.why.event_log import CausalLog, Event
 from sim.core.names import NumberedName
-from sim.core.timer_names import TimedEvent, TimerNames
+from sim.core.timer_names import TimedEvent, TimerNames, timer_names
 from sim.core.units import format_share
 from sim.core.words import listed, truncate_names
-from sim.engine.observed.journal import JournalEntry
-from sim.scenario.analysis.timers import Timer, Timers
+from sim.scenario.analysis.timers import REFILLS_IN, Timer, Timers
 from sim.scenario.sections.document import ScenarioForm
 from sim.systems.failures.loss import Loss
 
@@ -104,10 +103,14 @@ class EventText:
 
     def timers(self, events: Sequence[Event]) -> tuple[Timer, ...]:
         """Return the timers and limits that made some events happen, as the run has recorded them."""
-        names = dict.fromkeys(name for event in events if event.logged for name in self._timer_names(event.logged))
+        names = dict.fromkeys(name for event in events for name in self._timer_names(event))
         return tuple(dict.fromkeys(timer for name in names if (timer := self.all_timers.find(name)) and timer.value))
 
-    def _timer_names(self, line: JournalEntry) -> TimerNames:
+    def _timer_names(self, event: Event) -> TimerNames:
+        if event.kind == "emptied":
+            return timer_names(event.service, REFILLS_IN)
+        if (line := event.logged) is None:
+            return ()
         earlier = (one.timers for one in reversed(self._timed_events.get(line.series, ())) if one.from_s <= line.time_s)
         return next(earlier, ())
 

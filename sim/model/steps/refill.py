@@ -76,6 +76,11 @@ class Refill:
         """The time of a linear refill, or None if it follows from the keys."""
         return self.cache.refill_s or (None if self.keys else DEFAULT_REFILL_S)
 
+    @property
+    def is_assumed(self) -> bool:
+        """Whether its duration is the default, because neither the file nor any keys decide it."""
+        return not self.keys and self.cache.refill_s is None
+
     def curve(self) -> np.ndarray:
         """Return the share of reads whose key has been read before, after a growing number of reads."""
         probability, _, count = mixed_ranges(self.keys).T

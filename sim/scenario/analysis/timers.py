@@ -19,6 +19,7 @@ from sim.model.filters import FILTERS
 from sim.model.machines import Stop, Threads
 from sim.model.policies.calls import TIME_LIMIT_KEYS
 from sim.model.steps.lock import Lock
+from sim.model.steps.refill import DEFAULT_REFILL_S
 from sim.model.steps.step import walk_steps
 from sim.scenario.sections.call_layers import LayeredCall
 from sim.scenario.sections.document import ScenarioForm
@@ -26,8 +27,10 @@ from sim.scenario.variants.shards import group_of
 from sim.scenario.yaml.tree import YamlMapping, value_at
 from sim.systems.base import System
 from sim.systems.registries.election import Election
+from sim.systems.stores.refills import CacheRefills
 
 IN_THE_FILE, OF_DSIM = "as written", "dsim's default"
+REFILLS_IN = "refills_in"
 GENERIC_KINDS = ("tcp", "ideal", "udp", "fixed", "local", "shared", "threads")
 """The names of kinds that stand for no product."""
 _DURATION, _COUNT = Parameter("duration"), Parameter("integer")
@@ -129,6 +132,9 @@ class Timers:
     # Registries, stores, services and traffic classes
 
     def _of_owner(self, name: str) -> Iterator[Timer]:
+        refills = (refill for one in self._model.components if isinstance(one, CacheRefills) for refill in one.refills)
+        if any(refill.is_assumed and refill.cache.service == name for refill in refills):
+            yield Timer(REFILLS_IN, DEFAULT_REFILL_S, "duration", OF_DSIM)
         if system := self.systems.get(name):
             yield from self._of_system(system)
         elif service := next((one for one in self._model.services if one.name == name), None):

@@ -59,6 +59,23 @@ def test_why_names_a_time_limit_or_its_absence(gateway: str, fault: str, named: 
     assert named in printed("nodes: {pool: {count: 1}}", services, USERS, f"failures: {{loss: {{at: 20s, {fault}}}}}")
 
 
+@pytest.mark.parametrize("settings, is_assumed", [("", True), (", refills_in: 20s", False)])
+@pytest.mark.parametrize(
+    "cache",
+    [
+        "stores: {cache: {redis: {}}}\nservices: {db: {cpu: 100ms},"
+        " gateway: {steps: [{cached: {in: cache, hits: 95%SETTINGS, steps: [{call: db}]}}]}}",
+        "services: {db: {cpu: 100ms}, cache: {origin: db, hits: 95%SETTINGS}, gateway: {steps: [{call: cache}]}}",
+    ],
+    ids=["cached block", "origin"],
+)
+def test_an_empty_cache_names_the_assumed_time_of_its_refill(cache: str, settings: str, is_assumed: bool) -> None:
+    users = USERS.replace("timeout: 60s", "timeout: 1s")
+    output = printed(cache.replace("SETTINGS", settings), users, "failures: {loss: {at: 20s, crash: cache, for: 1s}}")
+    assert "cache-1 starts with an empty cache" in output
+    assert ("empty cache (refills_in 1 min, dsim's default)" in output) == is_assumed
+
+
 def test_long_lived_clients_name_their_heartbeat() -> None:
     output = printed(
         "nodes: {pool: {count: 2}}\nservices: {chat: {nodes: pool, instances: 2, cpu: 1ms}}",

@@ -127,7 +127,7 @@ def _with_refill(summary: CacheSummary, variant: Variant, cache: CacheName) -> C
     refills = (refill for one in variant.model.components if isinstance(one, CacheRefills) for refill in one.refills)
     if (refill := next((refill for refill in refills if refill.cache == cache), None)) is None:
         return summary
-    return replace(summary, refill_s=refill.duration_s, is_refill_assumed=not refill.keys and cache.refill_s is None)
+    return replace(summary, refill_s=refill.duration_s, is_refill_assumed=refill.is_assumed)
 
 
 def _local_caches(variant: Variant, in_use: KeysInUse) -> Iterator[CacheSummary]:
