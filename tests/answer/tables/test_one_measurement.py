@@ -74,7 +74,7 @@ def test_all_views_of_a_run_agree_with_select(name: str, variant: str | None) ->
     [
         ("quickstart", "monolith", "p99 < 1s"),
         ("hot-row", "optimistic", "errors < 20%"),
-        ("highest-load", "own_queues", "p99 < 1s"),
+        ("highest-load", "own_queues", "p99 < 300ms"),
     ],
 )
 def test_capacity_names_the_busiest_resource_of_a_run_at_its_load(name: str, variant: str, claim: str) -> None:

@@ -47,7 +47,7 @@ def test_the_first_line_is_the_answer(folder: Path) -> None:
 def test_a_claim_that_fails_long_before_saturation() -> None:
     """The CPU time of one request is already close to the limit."""
     text = dsim("office.yaml", "p99 < 60ms", "--replications", "2").stdout
-    assert "busiest, but far from saturated: workers of api at" in " ".join(text.split())
+    assert "busiest, but far from saturated: CPU of api at" in " ".join(text.split())
 
 
 @pytest.mark.slow

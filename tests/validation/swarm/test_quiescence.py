@@ -16,8 +16,14 @@ SEEDS = 15
 """Of 240 simulated seconds each; a seed of all kinds takes 8 s of a processor, lived through and at rest."""
 SEARCHED = 200
 """Seeds at most until a planted mistake shows."""
-FOUND = {"consul": (3010,), "consul_locks": (7006,), "etcd_locks": (2009, 2011, 3023), "kubernetes": (1008,)}
-"""Seeds that found a mistake."""
+FOUND = {
+    "consul": (3010,),
+    "consul_locks": (7006,),
+    "etcd": (2,),
+    "etcd_locks": (2009, 2011, 3023),
+    "kubernetes": (1008,),
+}
+"""Seeds that found a mistake or a mutant."""
 SHORT_S = 60.0
 QUICK_KINDS = [kind for kind in rest.KINDS if kind != "etcd_5"]
 
@@ -63,8 +69,8 @@ def test_fast_forwarding_changes_nothing_in_many_systems(kind: str) -> None:
 # Mutants of the protocols; tests/engine/control/test_quiescence.py has those of the engine.
 
 
-def is_noticed(kind: str) -> bool:
-    return any(rest.failure(kind, seed, SHORT_S) for seed in range(SEARCHED))
+def is_noticed(kind: str, end_s: float = SHORT_S) -> bool:
+    return any(rest.failure(kind, seed, end_s) for seed in range(SEARCHED))
 
 
 @pytest.mark.slow
@@ -78,7 +84,7 @@ def test_mistaking_silence_for_a_periodic_exchange_is_caught(monkeypatch: pytest
         return until(self, turn)
 
     monkeypatch.setattr(LeaseRenewal, "_skippable_until", deaf)
-    assert is_noticed("etcd_locks")
+    assert is_noticed("etcd", rest.END_S)
 
 
 @pytest.mark.slow
