@@ -40,6 +40,10 @@ class CapacityGoal:
     def is_latency(self) -> bool:
         return CLAIMED[self.claim.metric].unit == "time"
 
+    def is_missed_by(self, value: float) -> bool:
+        """Return whether a value of the metric lies beyond the claim's limit. An unknown value (nan) does not."""
+        return value > self.claim.limit if self.claim.op.startswith("<") else value < self.claim.limit
+
     def format_value(self, value: float) -> str:
         """Format a value of the metric with its unit. Availability gets enough digits to show its distance from 100
         %."""

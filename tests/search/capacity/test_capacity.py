@@ -65,3 +65,15 @@ def test_the_table_and_the_progress_do_not_contradict_the_answer(monkeypatch: py
     rounding_to_it = replace(capacity, load=replace(capacity.load, value=0.9999 * failed.load))
     outcomes = [row[-1] for row in curve_grid(replace(found, found=(rounding_to_it,))).rows]
     assert outcomes.count("at the limit") >= 1 and outcomes[0] == "yes"
+
+
+@pytest.mark.parametrize("claim, value", [("p99 < 100ms", 0.107), ("availability >= 99%", 0.989)])
+def test_a_confirmed_load_whose_value_misses_the_limit_is_at_the_limit(claim: str, value: float) -> None:
+    changes = {"traffic.users.timeout": "100ms"} if "availability" in claim else {}
+    found = find_capacity(load_text(SERVICE, "service.yaml", changes), claim, workers=1, budget="30runs")
+    (capacity,) = found.found
+    lowest, *others = capacity.curve
+    assert curve_grid(found).rows[0][-1] == "yes"
+    missed = replace(lowest, values=(replace(lowest.values[0], value=value),))
+    changed = replace(found, found=(replace(capacity, curve=(missed, *others)),))
+    assert curve_grid(changed).rows[0][-1] == "at the limit"

@@ -192,9 +192,13 @@ def curve_grid(found: Capacities) -> TextTable:
 
 
 def _outcome_text(capacity: Capacity, point: LoadPoint) -> str:
-    """Return whether a load holds. The capacity is interpolated, and so can round to a load that has just failed."""
+    """Return whether a load holds. The capacity is interpolated, and so can round to a load that has just failed.
+
+    A confirmation accepts a value that is beyond the limit by less than its noise.
+    """
     if point.holds:
-        return "yes"
+        is_beyond = any(goal.is_missed_by(one.value) for goal, one in zip(capacity.goals, point.values, strict=True))
+        return "at the limit" if is_beyond else "yes"
     if point._is_undecided:
         return "undecided"
     return "at the limit" if point.load < (1.0 + SAME_LOAD) * capacity.load.value else "no"
