@@ -66,6 +66,7 @@ class Waves:
                 yield self._dated_at_fault(wave, events[0].subject) if events[0].is_without_quorum else wave
         for by_client in _merged(_merged([[events] for events in changes_of_views], _clients), _subjects):
             yield self._view_wave(by_client)
+        yield from (self._late_calls_wave(*late) for late in self._late_first_calls.values())
         yield from self._stale_lists()
         yield from self._queue_totals()
 
@@ -93,10 +94,10 @@ class Waves:
         return [event for event in self.log.events if event.time_s <= self.log.run.end_s and self._is_shown(event)]
 
     def _is_shown(self, event: Event) -> bool:
-        origin = event.ancestry[-1]
+        origin = event.origin
         if origin.kind == FAULT and origin not in self._episodes:
             return False
-        if event.kind == "replaced" and origin.kind == FAULT and origin.fault is None:
+        if event.kind == "replaced" and origin.is_rollout:
             return False  # a rollout replaces every instance
         if origin is not event and self._is_scaling(origin) and origin.kind == "stopping" and event.kind in REMOVALS:
             return False  # the autoscaler's line implies it
@@ -131,7 +132,7 @@ class Waves:
 
     def _key(self, event: Event) -> Hashable:
         """Return what the events of a wave share: their kind, the fault behind them, and all that their line names."""
-        origin = event.ancestry[-1]
+        origin = event.origin
         entry = origin.component if origin.kind == FAULT else ""
         if event.kind == FAULT:
             return FAULT, entry
@@ -164,14 +165,22 @@ class Waves:
         return wave._replace(text=f"{group} has no leader with a quorum, so writes stop", first_s=time_s, last_s=time_s)
 
     def _timers(self, events: Sequence[Event]) -> tuple[Timer, ...]:
-        """Return the timers of some events. A new instance has those of the probe that found it ready."""
+        """Return the timers of some events. A new instance has those of the check that found it ready."""
         if events[0].kind != "starting":
             return self.words.timers(events)
+        return () if events[0].origin in self._late_first_calls else self._readiness_timers(events)
+
+    def _readiness_timers(self, events: Sequence[Event]) -> tuple[Timer, ...]:
         new = {event.subject for event in events}
-        timers = self.words.timers([one for one in self.log.events if one.kind == "healthy" and one.subject in new])
-        return tuple(
-            timer if "." in timer.key else timer._replace(key=f"readiness probe's {timer.key}") for timer in timers
-        )
+        checks = (one for one in self.log.events if one.kind == "healthy" and one.subject in new)
+        return tuple(dict.fromkeys(timer for check in checks for timer in self._check_timers(check)))
+
+    def _check_timers(self, check: Event) -> Iterator[Timer]:
+        """Yield the timers of a health check. Those that a registry has for all its services say whose they are."""
+        registry = self.words.all_timers.systems.get(check.component)
+        owner = "readiness probe" if registry and registry.kind == "kubernetes" else check.component
+        for timer in self.words.timers([check]):
+            yield timer if "." in timer.key else timer._replace(key=f"{owner}'s {timer.key}")
 
     def _has_ended(self, event: Event) -> bool:
         """Return whether a state was undone. A dropped instance may also have been replaced by another."""
@@ -227,6 +236,24 @@ class Waves:
             return Hosts(f"some instances of {client}", is_plural=True)
         ((some, total),) = counts
         return Hosts(f"{some} of {total} instances of {client}", is_plural=some > 1)
+
+    @cached_property
+    def _late_first_calls(self) -> dict[Event, tuple[float, list[Event]]]:
+        """For each rollout, the first time at which it stopped an instance while callers did not yet list a new one
+        that was up, and the events in which they did."""
+        up_s = {event.subject: event.until_s for event in self.log.events if event.kind == "starting"}
+        first_calls = _first_occurrences([one for one in self.log.events if one.kind == "replaced"])
+        found: dict[Event, tuple[float, list[Event]]] = {}
+        for stop in (one for one in self._events if one.kind == "stopping" and one.origin.is_rollout):
+            own = (one for one in first_calls if one.origin is stop.origin)
+            if late := [one for one in own if up_s.get(one.subject, math.inf) <= stop.time_s < one.time_s - CLOSE_S]:
+                found.setdefault(stop.origin, (stop.time_s, late))
+        return found
+
+    def _late_calls_wave(self, stop_s: float, first_calls: Sequence[Event]) -> Wave:
+        new = self.words.names(event.subject for event in first_calls)
+        text = f"the rollout goes on while some callers do not yet list {new}"
+        return Wave(text, stop_s, stop_s, UNTIL, first_calls[-1].time_s, self._readiness_timers(first_calls))
 
     def _stale_lists(self) -> Iterator[Wave]:
         """Yield a line for the callers that still list a dead instance at the end."""
@@ -294,7 +321,7 @@ def _separate_incidents(events: Sequence[Event]) -> list[Sequence[Event]]:
 
     Many such pauses are the steps of one process, as in a rolling restart.
     """
-    pause_s = max(SHORTEST_PAUSE_S, events[0].time_s - events[0].ancestry[-1].time_s)
+    pause_s = max(SHORTEST_PAUSE_S, events[0].time_s - events[0].origin.time_s)
     parts: list[list[Event]] = []
     part_of: dict[str, list[Event]] = {}
     previous_s = -math.inf
@@ -342,6 +369,6 @@ def _merged(lines: Sequence[Groups], shared: Callable[[Groups], Hashable]) -> li
 
 
 def _are_close(one: Sequence[Event], other: Sequence[Event]) -> bool:
-    tolerance_s = max(CLOSE_S, CLOSE_SHARE * (one[0].time_s - one[0].ancestry[-1].time_s))
+    tolerance_s = max(CLOSE_S, CLOSE_SHARE * (one[0].time_s - one[0].origin.time_s))
     gaps_s = (abs(one[end].time_s - other[end].time_s) for end in (0, -1))
     return one[0].kind == other[0].kind and max(gaps_s) <= tolerance_s

@@ -107,7 +107,12 @@ class Flows:
         return {source for own in counts for source, count in own.items() if count > 1}
 
     def regions(self, traffic: NamedFlow) -> list[NamedFlow]:
-        """Return the users of a traffic class in each region; none if they are all in one."""
+        """Return the users of a traffic class in each region; none if they are all in one.
+
+        The time without a connection is not measured by region, so long-lived clients have none either.
+        """
+        if traffic.kind == "connections":
+            return []
         first_runs = (self._results.of(variant)[0] for variant in self._variants)
         regions = dict.fromkeys(name for run in first_runs for name in FlowInRun(run, traffic.key, Users()).regions)
         subjects = [Subject(f"{traffic.source} from {region}", "source", traffic.source, region) for region in regions]

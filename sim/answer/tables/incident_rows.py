@@ -127,7 +127,10 @@ class IncidentRows:
         return ImpactRow(variant, flow.subject, row.by_run, self._slowness(row, flow))
 
     def _slowness(self, row: ImpactRow, flow: NamedFlow) -> Slowness | None:
-        """Return how slow a flow was, if it was so in every run, and neither late requests nor a queue show that."""
+        """Return how slow a flow was, if it was so in every run, and neither late requests nor a queue show that.
+
+        It must also have been faster afterwards, because a busy queue can be short by chance before an early incident.
+        """
         starts_s, ends_s = row.each("slow_start"), row.each("slow_end")
         if self.case.is_random or not row.by_run or any(map(math.isnan, starts_s)) or row.value("incident_late"):
             return None
@@ -143,4 +146,7 @@ class IncidentRows:
         is_notable = is_much_slower([earlier_s, mean_s]) and mean_s > (
             NOTABLE_WAIT_S if flow.kind == "jobs" else earlier_s
         )
+        if is_notable and to_s < (until_s := min(own[-1].until_s for own in row.by_run)):
+            later_s = self.figures.value(row.variant, flow.subject, "mean", Phase.between("", to_s, until_s))
+            is_notable = math.isnan(later_s) or is_much_slower([later_s, mean_s])
         return Slowness(from_s, to_s, mean_s, earlier_s) if is_notable else None

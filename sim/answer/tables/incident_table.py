@@ -65,7 +65,7 @@ def _break_last_column(cells: Sequence[list[str]]) -> None:
             if lines and len(f"{lines[-1]}; {clause};") < WIDTH - taken:
                 lines[-1] += f"; {clause}"
             else:
-                lines.append(clause)
+                lines.append(clause if len(f"{clause};") < WIDTH - taken else clause.replace(", ", ",\n"))
         row[-1] = ";\n".join(lines)
 
 

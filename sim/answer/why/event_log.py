@@ -60,6 +60,15 @@ class Event:
         """The event, its cause, and so on back to the trigger."""
         return [self, *self.cause.ancestry] if self.cause else [self]
 
+    @property
+    def origin(self) -> Event:
+        """The trigger, or the event itself if it has no cause."""
+        return self.ancestry[-1]
+
+    @property
+    def is_rollout(self) -> bool:
+        return self.kind == FAULT and self.fault is None
+
 
 class CausalLog:
     """The events of one run, in time order.

@@ -54,8 +54,8 @@ class EventSelection:
             if event.service in places or event.kind not in OF_CLIENT
         ]
         hosts, peers = (set().union(*map(self.log.group, names)) for names in (places, callers))
-        reached = {event.ancestry[-1] for event in own}
-        met = {event.ancestry[-1] for event in own if event.service in places and _overlap(event, spans_s) >= 0.3}
+        reached = {event.origin for event in own}
+        met = {event.origin for event in own if event.service in places and _overlap(event, spans_s) >= 0.3}
         faults = [one for one in self.log.events if one.kind == FAULT and one.time_s <= spans_s[len(spans_s) // 2][1]]
         faults += [one for one in self.log.events if one.kind == FAULT and _overlap(one, spans_s)]
         direct = [one for one in faults if one in reached or self.log.touches(one, hosts, peers)]
@@ -78,7 +78,7 @@ class EventSelection:
         }
         slack_s = max(0.2 * (last_s - spans_s[0][0]), 2 * AFTERMATH_S)  # only a sample of the requests is traced
         origins = spontaneous | set(roots)
-        shown = [event for event in own if event.ancestry[-1] in origins and event.time_s <= last_s + slack_s]
+        shown = [event for event in own if event.origin in origins and event.time_s <= last_s + slack_s]
         shown += self._routing_states(paths, spans_s)
         shown += [] if is_unreachable else self._evictions(paths, first_s, spans_s[len(spans_s) // 2][1])
         return self._links([*roots, *shown], last_s + slack_s)
@@ -89,7 +89,7 @@ class EventSelection:
         The loss of a replica can prevent a failover, so this holds for no store.
         """
         service = self.log.owner[instance]
-        effects = (one for one in self.log.events if one.ancestry[-1] is fault and one.service == service)
+        effects = (one for one in self.log.events if one.origin is fault and one.service == service)
         is_local = all(_is_instant(one) for one in effects)
         return service in self.form.services and is_local and not fault.hosts.isdisjoint(self.log.members[service])
 
@@ -117,7 +117,7 @@ class EventSelection:
         # An old primary loses its writes only when it rejoins, which can be long after its successor's promotion.
         earlier = [one for one in self.log.events if one.time_s <= example.time_s and one.service == example.service]
         promotions = [one for one in earlier if one.kind == "promoted" and kind == "lost_writes"][-1:]
-        trigger = (promotions[0] if promotions and not example.cause else example).ancestry[-1]
+        trigger = (promotions[0] if promotions and not example.cause else example).origin
         faults = (one for one in self.log.events if one.kind == FAULT)
         before = [one for one in faults if trigger.kind == FAULT and one.time_s <= trigger.time_s <= one.until_s]
         near = [one for one in before if self.log.touches(one, example.hosts, example.hosts)]
@@ -186,7 +186,9 @@ class EventSelection:
             wave = waves.setdefault(key, [event])
             is_alike = event.kind not in OF_CLIENT or event.detail == wave[0].detail
             is_new = all((event.subject, event.component) != (other.subject, other.component) for other in wave)
-            if is_alike and is_new and (event.time_s < wave[0].effects_until_s or event.time_s == wave[0].time_s):
+            is_together = event.time_s < wave[0].effects_until_s or event.time_s == wave[0].time_s
+            is_next_step = event.origin.is_rollout and event.origin is wave[0].origin
+            if is_alike and is_new and (is_together or is_next_step):
                 wave.append(event)
         changes = [wave for wave in waves.values() if not wave[0].is_recovery and not is_implied(wave)]
         first = {event for wave in waves.values() for event in wave}
@@ -194,7 +196,7 @@ class EventSelection:
         shown = [*changes[: MOST_LINES - 2], *recoveries[-1:]]
         links = [EventText(self.log, self.form).link(wave) for wave in shown]
         for fault in (wave[0] for wave in changes if wave[0].kind == FAULT):
-            is_told = any(wave[0].time_s == fault.until_s and wave[0].ancestry[-1] is fault for wave in shown)
+            is_told = any(wave[0].time_s == fault.until_s and wave[0].origin is fault for wave in shown)
             if fault.until_s <= min(until_s, self.log.run.end_s) and not is_told:
                 links.append(
                     Link(f"“{fault.component}” ends", fault.until_s, "fault_ended", fault.subject, is_recovery=True)

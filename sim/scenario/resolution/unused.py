@@ -206,6 +206,8 @@ def _check_message_sizes(
     sizes_matter |= not all(isinstance(policy.transport, Ideal) for policy in policies)
     text = "no link has a latency, a bandwidth or a loss; give a link one of these"
     external_only = "only traffic without from: calls it, and that uses no network; write from: {zone: …} in traffic"
+    entries = {callee for source in sources for callee, _ in source.policy.mirrored_to}
+    entries |= {target.service for source in sources for target in source.targets}
     reached = {callee for service in services for callee, _ in callees_in(service.steps)}
     reached |= {target.service for source in sources if source.sites or limits_ends for target in source.targets}
     reached |= {callee for source in sources if source.sites for callee, _ in source.policy.mirrored_to}
@@ -232,7 +234,7 @@ def _check_message_sizes(
                 why = f"only a proxy forwards {forwarded}; write forwards_sizes: true, or remove it"
                 findings.record_setting_effect(form, ("services", name, key), service.forwards_sizes, why)
         for path in paths:
-            why = text if not sizes_matter else external_only
+            why = text if not sizes_matter else external_only if name in entries else "nothing calls it; add a call"
             useful = (sizes_matter and name in reached) or (path[-1] == "response" and name in kept)
             findings.record_setting_effect(form, ("services", name, *path), useful, f"{why}, or remove it")
 

@@ -5,6 +5,9 @@ import re
 import pytest
 
 import sim
+from sim.answer.why.event_log import CausalLog
+from sim.answer.why.event_selection import EventSelection
+from sim.answer.why.simulated import simulated_scenario
 from tests.answer.printed import events_paragraph
 
 RUN = "run: {duration: 60s, warmup: 5s, replications: 1}"
@@ -109,3 +112,46 @@ def test_a_rolling_restart_is_one_line() -> None:
 
 def test_a_quiet_run_has_no_timeline() -> None:
     assert events(simulate(RUN, "registry: consul", "services: {api: {instances: 2, cpu: 1ms}}", USERS)) == []
+
+
+REGISTRIES = ["static", "{consul: {interval: 10s}}", "eureka", "kubernetes", "etcd"]
+
+
+def rollout(registry: str, strategy: str = "") -> sim.Results:
+    return simulate(
+        "run: {duration: 120s, warmup: 2s, replications: 1}",
+        f"registry: {registry}",
+        "services: {proxy: {steps: [{call: api}]}, api: {instances: 6, cpu: 50ms, start: {boot: 20s}, drain: 5s}}",
+        "traffic: {users: {to: proxy, arrivals: poisson(40/s), timeout: 2s}}",
+        f"rollouts: {{release: {{at: 10s, service: api, by: {{kubernetes: {{surge: 0, unavailable: 2{strategy}}}}}}}}}",
+    )
+
+
+@pytest.mark.parametrize("strategy", ["", ", min_ready: 11s"])
+@pytest.mark.parametrize("registry", REGISTRIES)
+def test_a_rollout_that_outruns_the_lists_of_its_callers_says_so(registry: str, strategy: str) -> None:
+    results = rollout(registry, strategy)
+    log = results.control()
+    views = log.query("event == 'view' and subject == 'proxy-1' and time_s > 0")
+    second_step_s = sorted(set(log.query("event == 'stopping'").time_s))[1]
+    first_new = log.query("event == 'starting' and time_s == 10").subject
+    listed_s = max(views[views.detail.str.contains(name)].time_s.min() for name in first_new)
+    lines = [line for line in events(results) if "do not yet list" in line]
+    if listed_s > second_step_s + 2.0:
+        assert len(lines) == 1 and lines[0].startswith(f"{round(second_step_s, 1):g} s")
+        assert lines[0].endswith(f", until {round(listed_s, 1):g} s")
+    else:
+        assert not lines
+    assert bool(lines) == (registry == "eureka" or ("consul" in registry and not strategy))
+    assert ("readiness probe" in "".join(events(results))) <= (registry == "kubernetes")
+
+
+def test_the_chain_of_a_rollout_counts_the_same_steps_in_each_line() -> None:
+    results = rollout("{consul: {interval: 10s}}")
+    [run], scenario = results.runs, simulated_scenario(results, "baseline")
+    log = CausalLog(run, scenario.models["baseline"], results.models["baseline"], suspects=["release"])
+    chain = EventSelection(log, scenario.forms["baseline"]).of_requests(
+        [("users", "proxy", "api")], [(30.0, 32.0), (55.0, 57.0)], ["release"], is_unreachable=False
+    )
+    texts = [link.text for link in chain if "the last at 50.0 s" in link.text]
+    assert len(texts) == 4 and all("6 instances of api" in text for text in texts)

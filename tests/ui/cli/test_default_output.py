@@ -1,5 +1,6 @@
 """The default output of `run` and `compare` says which design is better, why, and when."""
 
+import io
 import json
 import re
 from pathlib import Path
@@ -8,7 +9,9 @@ import pytest
 from rich.console import Console
 
 import sim
+from sim.answer.tables import incident_table
 from sim.core.grid import TextTable
+from sim.ui.report import print_summary
 from sim.ui.report.terminal.table_lines import table_lines
 from sim.ui.report.terminal.wide_tables import print_tables
 from tests.search.causes.candidates import known_cause
@@ -220,3 +223,27 @@ def test_a_table_of_the_default_output_is_never_split(width: int) -> None:
         " ".join(body).split()[:3] == rows[0][0].split()
         and sum("1.5 s" in line and "12 ms" in line for line in body) == 1
     )
+
+
+def test_the_labels_of_an_incident_stay_beside_two_columns_of_figures() -> None:
+    remark = "harm from 20 s until 334–389 s, with lulls; mean latency 3.0 s in 32–80 s, against 1.4 s before"
+    rows = [["speakers", "12,842 (12,699–12,984)", "441,678 (439,082–444,275)", remark]]
+    incident_table._break_last_column(rows)
+    _, body = table_lines(TextTable("", ["", "failed", "disconnected", ""], rows), incident_table.WIDTH)
+    assert body[0].split()[:2] == ["speakers", "12,842"] and len(body) == 4
+
+
+@pytest.mark.parametrize("full", [False, True])
+def test_long_lived_clients_have_no_empty_rows_for_their_regions(full: bool) -> None:
+    text = """
+    run: {duration: 30s, warmup: 2s, replications: 2}
+    network: {regions: {eu: [eu-a], us: [us-a]}, across_regions: {latency: 40ms}}
+    services: {gateway: {instances: {eu: 2, us: 2}, cpu: 1ms}}
+    traffic:
+      viewers:
+        {to: gateway, from: {region: {eu: 50%, us: 50%}}, arrivals: {closed: {users: 2000, think: 1h}}, long_lived: {}}
+    failures: {crash: {at: 10s, crash: gateway-1, for: 10s}}
+    """
+    console = Console(file=(file := io.StringIO()), width=100)
+    print_summary(sim.run(sim.load_text(text, "viewers.yaml"), workers=1), console, full=full)
+    assert re.search(r"viewers +[\d.]+ %", file.getvalue()) and not re.search(r"viewers from \w+ +–", file.getvalue())

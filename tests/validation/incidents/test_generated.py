@@ -49,3 +49,27 @@ def test_the_figures_of_the_table_are_those_of_select(kind: str) -> None:
             assert list(table.value) == pytest.approx(list(map(row.value, measures)), nan_ok=True)
             compared += len(measures)
     assert compared >= 4
+
+
+BUSY_LINK = """
+run: {duration: 420s, warmup: 5s, replications: 2}
+network: {regions: {eu: [eu-a], us: [us-a]}, across_regions: {latency: 40ms, bandwidth: 100Mbps}}
+services: {archive: {region: us, request: 5MB, io: 1ms}, other: {region: us, io: 1ms}}
+traffic:
+  archiver: {to: archive, from: {zone: eu-a}, arrivals: poisson(2/s)}
+  users: {to: other, arrivals: poisson(2/s), timeout: 1s}
+failures: {fault: {at: 20s, crash: other, for: 300s}}
+"""
+
+
+def is_called_slow(seed: int, changes: dict[str, object]) -> bool:
+    results = sim.run(sim.load_text(BUSY_LINK, "link.yaml", changes), seed=seed or None, workers=1)
+    [incident] = Tables(results, results.variants).incidents
+    return any(row.slowness for row in incident.rows if row.subject.label == "archiver")
+
+
+def test_the_noise_of_a_busy_link_is_not_charged_to_an_unrelated_fault() -> None:
+    """The link is 80 % busy, so the 15 s before the fault can be much faster than usual."""
+    assert not any(is_called_slow(seed, {}) for seed in range(20))
+    slower = {"failures.fault": {"at": "20s", "pause": "archive", "for": "20s"}}
+    assert is_called_slow(0, slower)
