@@ -69,7 +69,19 @@ class SchemaNode:
         is_step = any(issubclass(option.get("x-form", Form), StepForm) for option in self.options)
         return is_step and any(key in STEP_FORMS and key not in there for key in given)
 
-    def displaced_keys(self, there: Collection[str], given: Mapping[str, Any]) -> set[str]:
+    def _can_have(self, option: Schema, key: str, value: object) -> bool:
+        """Return whether an entry fits one alternative.
+
+        An unknown kind may be a plugin's. Where settings can also stand by themselves, as in `retry: {attempts: 2}`,
+        an unknown key with a plain value is a mistyped setting instead.
+        """
+        has_settings = any(other.get("maxProperties") != 1 for other in self.options)
+        if option.get("maxProperties") == 1 and has_settings and not isinstance(value, Mapping | None):
+            names = {name: schema.get(ALSO, ()) for name, schema in option.get("properties", {}).items()}
+            return bool(matching_names(key.partition("@")[0], names))
+        return _schema_at(option, key) is not None
+
+    def displaced_keys(self, there: Mapping[str, Any], given: Mapping[str, Any]) -> set[str]:
         """Return the existing keys (`there`) that conflict with the entries that a patch gives."""
         rest = [key for key in there if key not in given]
         if self._is_another_step(there, given):
@@ -83,14 +95,14 @@ class SchemaNode:
         same = set[str]()
         if any(option.get("x-form") is ServiceForm for option in self.options) and _replaces_process(there, given):
             same = {"process"}.intersection(rest)
-        if len(self.options) == 1 and "x-form" not in (
-            only := self.options[0]
-        ):  # unknown keys are of no other kind here
+        if len(self.options) == 1 and "x-form" not in (only := self.options[0]):
             names = {key: schema.get(ALSO, ()) for key, schema in only.get("properties", {}).items() if schema}
             named = {name for key in given for name in matching_names(key, names)}
             same = {key for key in rest if named.intersection(matching_names(key, names))}
-            rest = [key for key in rest if _schema_at(only, key) is not None]
-        fitting = [option for option in self.options if all(_schema_at(option, key) is not None for key in given)]
+        # A key that no kind has is a mistake. It stays, so that validation reports it.
+        possible = [option for option in self.options if len(there) <= option.get("maxProperties", len(there))]
+        rest = [key for key in rest if any(self._can_have(option, key, there[key]) for option in possible)]
+        fitting = [option for option in self.options if all(self._can_have(option, *entry) for entry in given.items())]
         if not rest or not given or not fitting:
             return same
         return same | min(

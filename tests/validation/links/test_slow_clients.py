@@ -222,7 +222,7 @@ def test_the_breakdown_charges_a_transfer_to_its_slow_leg(path, server, directio
     """The slow link lies before each of the services in turn. A blocking worker's transfer is a step of its own."""
     names = [*(f"proxy{number}" for number in range(len(path))), "app"]
     system = behind(*path) | {"services.app.profile": server, f"services.app.{direction}": "20MB"}
-    system |= {"network.zones": ["near", "far"], "network.across_zones": SLOW_LEGS[link], "network.transport": "tcp"}
+    system |= {"network.across_zones": SLOW_LEGS[link], "network.transport": "tcp"}
     system |= {"traffic.users.bandwidth": None, "traffic.users.from": {"zone": "far"}}
     for position, (caller, callee) in enumerate(zip(["users", *names], names, strict=False)):
         changes = dict(system)
