@@ -295,11 +295,26 @@ class PodScheduler:
         return Candidate(node, len(sets), room, slots, other_versions)
 
     def _start(self, pod: Pod, instance: Instance) -> None:
+        if pod.replica_set.service.name in self._cluster.env.tables.callees_with_subsets:
+            self._assign_keys(pod.replica_set, instance)
         pod.instance, self._pod_of[instance.name] = instance, pod
         self._end_wait(pod)
         if self._cluster.stops.version_of(instance.name) is not pod.replica_set.version:
             install_version(self._cluster, instance.name, pod.replica_set.version)
         self._cluster.start_instance(instance.name)
+
+    def _assign_keys(self, replica_set: ReplicaSet, instance: Instance) -> None:
+        """Give a new pod the keys for which its version, and then its service, has the fewest pods."""
+        tables, service = self._cluster.env.tables, replica_set.service
+        key_slots = tables.state["instance"]["key_slot"]
+        of_version, of_service = (
+            Counter(int(key_slots[tables.instance_row[pod.instance.name]]) for pod in pods if pod.instance)
+            for pods in (self.pods_in(replica_set), self.pods_of(service.name))
+        )
+        all_slots = range(max(len(service.instances), 1))
+        key_slots[tables.instance_row[instance.name]] = min(
+            all_slots, key=lambda one: (of_version[one], of_service[one])
+        )
 
     def _end_wait(self, pod: Pod) -> None:
         """Record that a pod was scheduled or deleted. Pods that never waited are not recorded."""

@@ -49,6 +49,8 @@ class TopologyTableBuilder(TableBuilderState):
             S.service[row].first_instance = self.first_instance.get(service.name, 0)
             S.service[row].instance_count = len(service.all_instances)
             S.service[row].initial_count = max(len(service.instances), 1)
+            for ordinal in range(len(service.all_instances)):
+                S.instance[S.service[row].first_instance + ordinal].key_slot = ordinal % S.service[row].initial_count
             S.service[row].first_new = len(service.all_instances) - len(service.new_instances)
             S.service[row].canary_start = S.service[row].first_new
             S.service[row].canary_end = S.service[row].first_new + service.canaries

@@ -209,6 +209,11 @@ class KernelTables:
         `locality`."""
         return self._callees_with_filter_stages("eject", "subset", "filters")
 
+    @cached_property
+    def callees_with_subsets(self) -> set[str]:
+        """The services of which some client uses only a subset."""
+        return set[str]().union(*self._callees_with_filter_stages("subset").values())
+
     def _callees_with_filter_stages(self, *stages: str) -> dict[str, set[str]]:
         called: dict[str, set[str]] = {}
         for edge in self.edges:

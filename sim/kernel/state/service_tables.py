@@ -64,6 +64,7 @@ INSTANCE = row(
     ("silent_deaths", "i4"),  # crashes together with its host
     ("go_channels", "i4"),  # first row in go_channel
     ("connections", "i4"),  # connections from all clients, including those being opened
+    ("key_slot", "i4"),  # which keys it serves under the subsets of `sim.model.filters.sharding`
     ("batcher", "i4"),  # 1 + the task that collects or runs its batch; 0: none
 )
 

@@ -63,7 +63,7 @@ _SELECTION_ARGUMENTS: tuple[str, ...] = (
     *REQUEST_ARGUMENTS,
     "client_number",
 )
-_SELECTION_ARGUMENTS += (*SESSION_ARGUMENTS, "seed")
+_SELECTION_ARGUMENTS += (*SESSION_ARGUMENTS, "first_instance", "seed")
 
 
 @kernel()
@@ -196,6 +196,7 @@ class Filter(HookPlugin):
         "version": "S.channel[S.call[row].channel].listed",
         "room": "candidate_buffer(S, S.channel[S.call[row].channel].service)",
         "slots": "S.service[S.channel[S.call[row].channel].service].initial_count",
+        "first_instance": "S.service[S.channel[S.call[row].channel].service].first_instance",
         "under_way": "count_in_flight(S, row)",
         "waiting": "count_queued_ahead(S, row)",
         "in_line": "count_other_waiters(S, row)",

@@ -1,7 +1,7 @@
 """`shards`, `cells` and `shuffle`: each request key, or tenant, uses a fixed subset of the servers.
 
 The assignment ignores which servers are up, since moving a poisonous tenant would spread its harm. A service that
-starts with n instances has n slots, and instance i has slot i mod n, also if it is added later.
+starts with n instances has n slots, one for each. The scheduler gives a later instance the slot that has the fewest.
 """
 
 from collections.abc import Mapping
@@ -32,34 +32,40 @@ def group_of_key(key, groups):
 
 
 @kernel()
-def filter_to_group(view, room, key, slots, groups):
+def filter_to_group(view, room, key, groups, state, first_instance):
     """Write the servers of the key's group to `room`, and return their number."""
-    group, count = group_of_key(key, groups), 0
+    group, count = group_of_key(salted(state, key), groups), 0
     for endpoint in view:
-        if endpoint % slots % groups == group:
+        if state.instance[first_instance + endpoint].key_slot % groups == group:
             room[count] = endpoint
             count += 1
     return count
 
 
 @kernel()
-def draw_shuffle_shard(client, servers, view, room, key, slots, inputs):
-    """Write a key's servers to `room` in the order of `view`, and return their number."""
-    if inputs_changed(client, inputs):
-        for endpoint in range(len(servers)):
-            servers[endpoint].position = -1
-        for position in range(len(view)):
-            servers[view[position]].position, servers[position].in_view = position, view[position]
+def list_by_slot(servers, view, slots, state, first_instance):
+    """Link the positions in `view` that have the same slot."""
+    for slot in range(slots):
+        servers[slot].first = -1
+    for position in range(len(view)):
+        slot = state.instance[first_instance + view[position]].key_slot
+        servers[position].next, servers[position].in_view = servers[slot].first, view[position]
+        servers[slot].first = position
+
+
+@kernel()
+def draw_shuffle_shard(client, servers, room, key, slots):
+    """Write a key's servers to `room` in the order of the view, and return their number."""
     client.round += 1
     count = 0
     for last in range(max(slots - client.size, 0), slots):  # Floyd's sampling without replacement
         drawn = server_hash(key, np.uint64(last)) % (last + 1)
         slot = last if servers[drawn].chosen_in == client.round else drawn
         servers[slot].chosen_in = client.round
-        for endpoint in range(slot, len(servers), slots):
-            if servers[endpoint].position >= 0:
-                room[count] = servers[endpoint].position
-                count += 1
+        position = servers[slot].first
+        while position >= 0:
+            room[count] = position
+            count, position = count + 1, servers[position].next
     shell_sort(room[:count])
     for index in range(count):
         room[index] = servers[room[index]].in_view
@@ -86,8 +92,8 @@ class Shards(KeySubset):
     def _cache_key(client, key, slots, state):
         return group_of_key(salted(state, key), max(slots // client.size, 1))
 
-    def candidates(client, view, room, key, slots, state):
-        return filter_to_group(view, room, salted(state, key), slots, max(slots // client.size, 1))
+    def candidates(client, view, room, key, slots, state, first_instance):
+        return filter_to_group(view, room, key, max(slots // client.size, 1), state, first_instance)
 
 
 @register
@@ -100,8 +106,8 @@ class Cells(KeySubset):
     def _cache_key(client, key, slots, state):
         return group_of_key(salted(state, key), min(client.count, slots))
 
-    def candidates(client, view, room, key, slots, state):
-        return filter_to_group(view, room, salted(state, key), slots, min(client.count, slots))
+    def candidates(client, view, room, key, slots, state, first_instance):
+        return filter_to_group(view, room, key, min(client.count, slots), state, first_instance)
 
 
 @register
@@ -111,10 +117,14 @@ class ShuffleShards(KeySubset):
     name = "shuffle"
     parameters = SIZE
     client_state = {"round": "i8", "inputs": "i8"}
-    server_state = {"chosen_in": "i8", "position": "i8", "in_view": "i8"}  # `in_view` is a copy of the view
+    server_state = {"chosen_in": "i8", "first": "i8", "next": "i8", "in_view": "i8"}  # two by slot, two by position
 
-    def _cache_key(client, servers, view, room, key, slots, state, inputs):
-        return WRITTEN - draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, inputs)
+    def _cache_key(client, servers, view, room, key, slots, state, first_instance, inputs):
+        if inputs_changed(client, inputs):
+            list_by_slot(servers, view, slots, state, first_instance)
+        return WRITTEN - draw_shuffle_shard(client, servers, room, salted(state, key), slots)
 
-    def candidates(client, servers, view, room, key, slots, state):
-        return draw_shuffle_shard(client, servers, view, room, salted(state, key), slots, 0)
+    def candidates(client, servers, view, room, key, slots, state, first_instance):
+        client.inputs = 0  # the lists that `_cache_key` has made are overwritten
+        list_by_slot(servers, view, slots, state, first_instance)
+        return draw_shuffle_shard(client, servers, room, salted(state, key), slots)
