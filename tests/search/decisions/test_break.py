@@ -145,7 +145,9 @@ def test_an_executor_gives_the_same_answer(storm):
 
 @pytest.mark.slow
 def test_it_finds_a_pair_where_no_single_fault_causes_a_collapse():
-    found = sim.break_("stuck-breaker", replications=3, workers=1)
+    """The trial calls of a breaker must be lost for good. TCP would send them again when their host returns."""
+    scenario = sim.load("stuck-breaker", {"services.shop.calls.price.transport": "udp"})
+    found = sim.break_(scenario, replications=3, workers=1)
     assert len(found.collapses[0].plan) == 2 and found.collapses[0].plan[1].follows
 
 
@@ -180,4 +182,5 @@ def test_a_lasting_slowdown_is_reported_as_a_lasting_violation():
 @pytest.mark.slow
 def test_the_rest_of_the_budget_tests_the_cause():
     found = search(budget=150)
-    assert found.findings[0].results.causes and "Rerun with" in found.findings[0].cause and found.runs <= 150
+    cause = found.findings[0].results.causes["baseline"]
+    assert cause["is_confirmed"] and "Rerun with" in cause["evidence"] and found.runs <= 150

@@ -14,7 +14,7 @@ FAST_SEEDS = 4, 5, 6, 29, 31, 36, 37, 45, 48, 50, 57, 60
 RATES = {"an obvious winner is decided": 0.1, "a design is no better than itself": 0.05}
 """The relations that may fail by chance, with the share of the systems in which they may."""
 MISSED = pytest.mark.xfail(reason="see Accuracy in docs/reference/statistics.md")
-CHANGED_BY_UNRELATED_WORK = (323, 346, 348, 494, 687)
+CHANGED_BY_UNRELATED_WORK = (62, 270, 323)
 """The systems in which an unrelated system is known to change a cell."""
 
 
