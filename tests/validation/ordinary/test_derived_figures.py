@@ -183,7 +183,7 @@ def test_weighted_states_lose_as_many_requests_as_a_direct_run():
             "traffic.devices={to: api, arrivals: {closed: {users: 10, think: 2s}}, timeout: 2s}",
         )
         weighted = simulate_requests(sim.states(sim.load_text(NODE_FAILURES, "test", overrides), years=0.1))
-        direct = run(NODE_FAILURES, *overrides, f"run.duration={100 * mttr_s}s", "run.sampling=none", replications=12)
+        direct = run(NODE_FAILURES, *overrides, f"run.duration={100 * mttr_s}s", "run.sampling=none", replications=20)
         for source, derived in weighted.availability.items():
             true = direct._measured("baseline", source)["availability"]
             spread = true.high - true.value  # the lower end also allows for unseen outages
