@@ -1,4 +1,4 @@
-"""`run` and `explain` agree on the highest utilization in ordinary systems with several traffic classes."""
+"""`run` and `explain` agree on the utilization of the bottleneck in ordinary systems with several traffic classes."""
 
 import math
 from typing import Any
@@ -6,13 +6,15 @@ from typing import Any
 import pytest
 
 import sim
-from tests.answer.busiest import busiest
 from tests.validation.ordinary.systems import NAMES, Tree, system, text_of
 
 pytestmark = pytest.mark.slow
 
 ALIKE = 1.25
 """Largest factor between the two figures. A class has as few as 200 requests, so its rate has an error of 7 %."""
+CPU_KINDS = ("cpu", "instance", "event loop", "node")
+WITHOUT_WAITS = ("CPU of", "rate limit of", "link")
+"""The resources whose utilization is pure demand. That of workers and limits also has the waits of their holders."""
 UTILIZATION = 0.3
 """Utilization of the bottleneck at most, since `explain` leaves out the queueing that keeps workers and locks busy."""
 NOT_ANALYSED = frozenset(
@@ -42,11 +44,27 @@ def analysable_system(seed: int) -> sim.Scenario:
 
 
 @pytest.mark.parametrize("seeds", [range(1, 4), range(4, 101)], ids=str)
-def test_run_and_explain_agree_on_the_highest_utilization(seeds: range) -> None:
-    disagreements = []
+def test_run_and_explain_agree_on_the_bottleneck(seeds: range) -> None:
+    """Locks are left out, because `explain` counts their handover and a run does not."""
+    compared, disagreements = 0, []
     for seed in seeds:
         scenario = analysable_system(seed)
-        measured, explained = busiest(sim.run(scenario, workers=1)), sim.explain(scenario)
-        if not 1.0 / ALIKE < measured.utilization * explained.factor < ALIKE:
-            disagreements.append(f"{seed}: run: {measured}; explain: {' '.join(explained.verdict[:2])}")
+        station = sim.explain(scenario).bottleneck[0]
+        table = sim.run(scenario, workers=1).select(resource="*").table("utilization").reset_index()
+        measured = dict(zip(table.subject, table.value / station.utilization, strict=True))
+        disagreements += [
+            f"{seed}: {name} is {ratio:.2f} times as busy as {station}"
+            for name, ratio in measured.items()
+            if name.startswith(WITHOUT_WAITS) and ratio > ALIKE
+        ]
+        own = {
+            name: ratio
+            for name, ratio in measured.items()
+            if name.endswith(f" {station.name}") and name.startswith("CPU") == (station.kind in CPU_KINDS)
+        }
+        if own and station.kind != "lock":
+            compared += 1
+            if not any(1.0 / ALIKE < ratio < ALIKE for ratio in own.values()):
+                disagreements.append(f"{seed}: {station} is measured as {own}")
     assert not disagreements, "\n".join(disagreements)
+    assert compared >= 0.9 * len(seeds)
