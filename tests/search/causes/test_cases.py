@@ -215,7 +215,6 @@ def test_a_fact_that_is_declared_a_choice_can_be_the_fix() -> None:
         ("random-routing", "random_250", "load imbalance"),
         ("balancers", "round_robin", "load imbalance"),
         ("highest-load", "own_queues", "load imbalance"),
-        ("stuck-breaker", "timeout", "circuit breaker"),
         ("locks", "clocks", "no fencing"),
         ("locks", "redlock", "no fencing"),
     ],
@@ -224,6 +223,16 @@ def test_the_cause_agrees_with_the_gallerys_lesson(name: str, variant: str, mech
     cause = sim.why(sim.run(sim.load(name), variants=[variant], workers=1))[variant]
     named = [factor.mechanism for factor in cause.factors if factor.role != "trigger"]
     assert cause.is_confirmed and named[0] == mechanism and "service time" not in named
+
+
+@pytest.mark.slow
+def test_a_breaker_that_outlasts_its_outage_is_the_cause_and_gets_the_first_fix() -> None:
+    """The outage itself causes two fifths of the failures, so only a rerun with a second instance removes all."""
+    cause = sim.why(sim.run(sim.load("stuck-breaker"), variants=["timeout"], workers=1))["timeout"]
+    assert cause.is_confirmed and "by an open circuit breaker" in cause.sentence
+    assert "circuit breaker" in [factor.mechanism for factor in cause.factors]
+    [change] = cause.fix.changes
+    assert change.startswith("services.shop.calls.price.breaker") and "open_for: 6s" in change
 
 
 def test_closed_users_do_not_overload_their_server() -> None:
