@@ -3,6 +3,7 @@
 __lazy_modules__ = ["sim.answer.overview.server_lists"]
 
 import math
+from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -242,13 +243,16 @@ class Waves:
         """For each rollout, the first time at which it stopped an instance while callers did not yet list a new one
         that was up, and the events in which they did."""
         up_s = {event.subject: event.until_s for event in self.log.events if event.kind == "starting"}
-        first_calls = _first_occurrences([one for one in self.log.events if one.kind == "replaced"])
-        found: dict[Event, tuple[float, list[Event]]] = {}
+        stops_s: dict[Event, list[float]] = {}
         for stop in (one for one in self._events if one.kind == "stopping" and one.origin.is_rollout):
-            own = (one for one in first_calls if one.origin is stop.origin)
-            if late := [one for one in own if up_s.get(one.subject, math.inf) <= stop.time_s < one.time_s - CLOSE_S]:
-                found.setdefault(stop.origin, (stop.time_s, late))
-        return found
+            stops_s.setdefault(stop.origin, []).append(stop.time_s)
+        late: dict[Event, dict[float, list[Event]]] = {}
+        for call in _first_occurrences([one for one in self.log.events if one.kind == "replaced"]):
+            own_s = stops_s.get(call.origin, [])
+            following = bisect_left(own_s, up_s.get(call.subject, math.inf))
+            if following < len(own_s) and own_s[following] < call.time_s - CLOSE_S:
+                late.setdefault(call.origin, {}).setdefault(own_s[following], []).append(call)
+        return {rollout: (min(by_stop), by_stop[min(by_stop)]) for rollout, by_stop in late.items()}
 
     def _late_calls_wave(self, stop_s: float, first_calls: Sequence[Event]) -> Wave:
         new = self.words.names(event.subject for event in first_calls)

@@ -148,5 +148,5 @@ class IncidentRows:
         )
         if is_notable and to_s < (until_s := min(own[-1].until_s for own in row.by_run)):
             later_s = self.figures.value(row.variant, flow.subject, "mean", Phase.between("", to_s, until_s))
-            is_notable = math.isnan(later_s) or is_much_slower([later_s, mean_s])
+            is_notable = math.isnan(later_s) or (later_s < mean_s and is_much_slower([later_s, mean_s]))
         return Slowness(from_s, to_s, mean_s, earlier_s) if is_notable else None

@@ -181,15 +181,13 @@ class EventSelection:
         """Return a line for the first wave of each kind of event at each service, and for the end of the recovery."""
         wanted = {ancestor for event in events for ancestor in event.ancestry}
         waves: dict[tuple[str, str], list[Event]] = {}
+        told: set[tuple[tuple[str, str], str, str]] = set()
         for event in (event for event in self.log.events if event in wanted):
             key = (event.kind, event.component if event.kind == FAULT else "" if _is_instant(event) else event.service)
-            wave = waves.setdefault(key, [event])
-            is_alike = event.kind not in OF_CLIENT or event.detail == wave[0].detail
-            is_new = all((event.subject, event.component) != (other.subject, other.component) for other in wave)
-            is_together = event.time_s < wave[0].effects_until_s or event.time_s == wave[0].time_s
-            is_next_step = event.origin.is_rollout and event.origin is wave[0].origin
-            if is_alike and is_new and (is_together or is_next_step):
+            wave, identity = waves.setdefault(key, []), (key, event.subject, event.component)
+            if identity not in told and (not wave or _continues(event, wave[0])):
                 wave.append(event)
+                told.add(identity)
         changes = [wave for wave in waves.values() if not wave[0].is_recovery and not is_implied(wave)]
         first = {event for wave in waves.values() for event in wave}
         recoveries = [wave for wave in waves.values() if wave[0].is_recovery and wave[0].cause in first]
@@ -202,6 +200,13 @@ class EventSelection:
                     Link(f"“{fault.component}” ends", fault.until_s, "fault_ended", fault.subject, is_recovery=True)
                 )
         return sorted(links, key=lambda link: (link.time_s or 0.0, link.event == "lost_writes"))  # after the promotion
+
+
+def _continues(event: Event, first: Event) -> bool:
+    """Return whether an event belongs to the wave that began with `first`. A rollout's steps are one wave."""
+    is_alike = event.kind not in OF_CLIENT or event.detail == first.detail
+    is_together = event.time_s < first.effects_until_s or event.time_s == first.time_s
+    return is_alike and (is_together or (event.origin.is_rollout and event.origin is first.origin))
 
 
 def _overlap(event: Event, spans_s: Sequence[tuple[float, float]]) -> float:
