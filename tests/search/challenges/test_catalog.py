@@ -10,6 +10,7 @@ from tests.search.challenges.solutions import REFERENCE, WRONG
 SEEDS = (None, 11, 12)
 FAST_CHALLENGES = "tame-the-queue", "thin-link"
 WRONG_SOLUTIONS = [(name, mistake) for name, mistakes in WRONG.items() for mistake in mistakes]
+INTENDED_NOTES = {"lose-a-zone": ["edge is in no zone, so no outage reaches it"]}
 
 
 def test_every_challenge_has_its_solutions():
@@ -25,7 +26,8 @@ def test_the_reference_passes_and_the_start_fails(name):
         grade = challenge.grade(changes=REFERENCE[name], seed=seed, workers=1)
         assert grade.is_passed, grade.sentences
     assert challenge.grade(workers=1).status == "failed"
-    assert challenge.definition.hints and not list(scenario_notes(challenge.load_scenario()))
+    notes = [note.what for note in scenario_notes(challenge.load_scenario())]
+    assert challenge.definition.hints and notes == INTENDED_NOTES.get(name, [])
     assert not challenge.check_prediction(0).is_correct
 
 
