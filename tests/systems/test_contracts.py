@@ -69,7 +69,8 @@ def test_it_heals_after_a_fault_of_any_length(subject, fault, lengths_s):
     for name in subject.services:
         assert run.scope("service", name).cohort.outcomes["ok"] > 5
     if subject in REGISTRY_SUBJECTS:
-        assert sorted(simulation.cluster.view("api-1", "back")) == ["back-1", "back-2", "back-3"]
+        running = [pod.instance.name for pod in simulation.cluster.pods.pods_of("back")]  # a lost one may be replaced
+        assert sorted(simulation.cluster.view("api-1", "back")) == sorted(running) and len(running) == 3
 
 
 @each(SUBJECTS)

@@ -137,7 +137,8 @@ def lost_rows(simulation: Simulation) -> Iterator[str]:
     sent = Counter((int(call["source"]), int(call["index"])) for call in calls if call["ticket"] == UNCONFIRMED)
     for o in used["origin"]:
         row = origins[o]
-        own = sum(m in open_ for m in chain(S, row["messages"], "kin")) + sent[int(row["source"]), int(row["index"])]
+        awaited = (m for m in chain(S, row["messages"], "kin") if not messages[m]["settled"])  # not a dead letter
+        own = sum(m in open_ for m in awaited) + sent[int(row["source"]), int(row["index"])]
         if row["open"] - own not in (0, 1) or row["open"] == 0:
             yield f"a request waits for {row['open']} things, and has {own} messages"
 
