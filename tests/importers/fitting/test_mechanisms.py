@@ -62,6 +62,16 @@ def test_concurrent_loops_keep_their_iteration_counts() -> None:
     assert shape(tree(found)["services"]["web"]["steps"]) == yaml.load(steps, yaml.CBaseLoader)
 
 
+def test_the_network_time_of_a_server_without_spans_is_counted_once() -> None:
+    text = system("{steps: [{call: a}, {call: db}, {call: db}]}", "a: {io: 1ms}, db: {io: 1ms}").replace("0.3ms", "2ms")
+    found = fit(without(simulated(text, "20s"), lambda span: span.service == "db"))
+    was, now = (
+        sim.run(one, replications=1, workers=1).runs[0].scope("endpoint", "web.main").latency.mean_s
+        for one in (sim.load_text(text, "s.yaml"), found.changed({"run.duration": "20s"}))
+    )
+    assert was == pytest.approx(0.015) and now == pytest.approx(was, rel=0.02)
+
+
 def test_self_time_excludes_calls_and_network_time_is_counted_once() -> None:
     found = tree(fit(simulated(system("{steps: [{io: 2ms}, {parallel: [{call: a}, {call: b}]}, {io: 1ms}]}"), "20s")))
     assert found["network"] == {"same_zone": {"latency": "300us"}}
@@ -155,7 +165,7 @@ def test_a_pool_of_connections_is_the_caller_s_limit() -> None:
 def test_a_pool_that_is_held_for_a_loop_of_queries() -> None:
     """In the traces it is only a gap before the first query."""
     text = dedent("""
-    network: {same_zone: {latency: 2ms}}
+    network: {same_zone: {latency: 2ms}, across_zones: {latency: 0s}}
     services:
       web: {steps: [{call: a}, {io: 3ms}, {call: pool}]}
       a: {io: 1ms}

@@ -48,8 +48,8 @@ from sim.importers.known import (
 __all__ = ["TraceScenarioBuilder"]
 
 ZONES_WITHOUT_NETWORK = {"untraced": "untraced", "pool": "inside"}
-"""The zone that is assigned, by role, to services whose recorded times already include the network. No link leads to
-these zones, so messages to them take no time."""
+"""The zone that is assigned, by role, to services whose recorded times already include the network. The links between
+zones get no latency, so messages to them take no time."""
 WORKER_NOUNS = {"untraced": "connections", "pool": "connections"}
 """The name for a service's workers in messages, by role."""
 UNBOUNDED = 100_000
@@ -171,6 +171,9 @@ class TraceScenarioBuilder:
         if one_way_s := self.handlers.round_trip_s / 2.0:
             why = "half the network round trip of the fastest calls"
             sections["network", "same_zone"] = Fact({"latency": format_duration(one_way_s, 2)}, why, Basis.GUESSED)
+            if any(endpoint.role in ZONES_WITHOUT_NETWORK for endpoint in self.recording.endpoints):
+                why = "the recorded times of the other zones include their network"
+                sections["network", "across_zones"] = Fact({"latency": "0s"}, why, Basis.GUESSED)
         self.described.parts = {service: self._build_service_part(service) for service in self.endpoints}
         add_queues(self.described, self.handlers, self.traffic, self.steps)
         self._add_traffic()
