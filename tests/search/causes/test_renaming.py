@@ -149,5 +149,5 @@ traffic: {users: {to: web, arrivals: poisson(50/s)}}
 def test_a_store_that_is_named_like_a_shard_gets_the_same_fix(name: str, tmp_path: Path) -> None:
     path = tmp_path / "reads.yaml"
     path.write_text(READS.replace("NAME", name), "utf-8")
-    output = CachingRunner().invoke(app, ["run", str(path), "--workers", "1", "--full"]).output
+    output = CachingRunner().invoke(app, ["run", str(path), "--workers", "1", "--why"]).output
     assert "reads from the replicas" in " ".join(output.split())

@@ -119,6 +119,8 @@ class CrashWitness:
 def through_a_crash(simulation: Simulation, ok: pd.DataFrame) -> Iterator[str]:
     """Requests at the service's door that wait in no line reach their instance at once: an ok one with a single attempt
     was there from its intended time to its end, and so cannot have lived through a crash, nor have arrived during one.
+
+    One that arrived while its host was down is sent again later, and only cannot have ended during a crash.
     """
     if simulation.tables.wires is not None:  # they may have been sent again, after the crash
         return
@@ -126,11 +128,13 @@ def through_a_crash(simulation: Simulation, ok: pd.DataFrame) -> Iterator[str]:
     node_of = {instance.name: instance.node for service in model.services for instance in service.all_instances}
     door = {source.name for source in model.sources if source.zone is None and "limit" not in source.policy.filters}
     once = ok[(ok["attempts"] == 1) & ok["source"].isin(door)]
-    for fault in model.faults:
-        if not isinstance(fault, Crash):
-            continue
-        [(at_s, until_s)] = fault_episodes(fault, model.run.seed, 0)
+    crashes = [(one, *fault_episodes(one, model.run.seed, 0)) for one in model.faults if isinstance(one, Crash)]
+    began_s, ended_s = once["intended_s"], once["intended_s"] + once["latency_s"]
+    is_resent = pd.Series(False, once.index)
+    for fault, (at_s, until_s) in crashes:
+        is_resent |= (once["instance"].map(node_of) == fault.target) & began_s.between(at_s, until_s)
+    for fault, (at_s, until_s) in crashes:
         hit = once["instance"].map(lambda name: fault.target in (name, node_of[name]))  # noqa: B023 — used at once
-        alive = (once["intended_s"] < until_s) & (once["intended_s"] + once["latency_s"] > at_s)
+        alive = (ended_s.where(is_resent, began_s) < until_s) & (ended_s > at_s)
         for index, source in zip(once["index"][hit & alive], once["source"][hit & alive], strict=True):
             yield f"{fault.name}: request {index} of {source} went through {fault.target} while it was down, and is ok"
