@@ -23,7 +23,7 @@ def test_the_collapse_of_the_real_shop_is_predicted_from_its_files_alone() -> No
     assert not any("wait for stock" in assumption.question for assumption in found.assumptions)
     at_60 = found.changed({"run.load": "296%", "run.duration": "150s"})
     told = remarks_on(sim.run(at_60, replications=16, workers=1), "baseline").alerts[0]
-    assert "does not recover" in told and 1 <= int(told.split()[1]) <= 12
+    assert "ends overloaded" in told and 1 <= int(told.split()[1]) <= 12
 
 
 def test_observations_take_precedence_and_the_difference_is_reported(tmp_path) -> None:

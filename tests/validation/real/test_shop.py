@@ -67,5 +67,5 @@ def test_the_shop_may_collapse_at_triple_load_and_disabling_retries_fixes_that()
         return sim.run(shop().changed(changes), replications=24, workers=1)
 
     twice, once = remarks_on(at_58("{attempts: 2, backoff: none}"), "baseline"), at_58("none")
-    assert 2 <= int(twice.alerts[0].split()[1]) <= 16 and "does not recover" in twice.alerts[0]
+    assert 2 <= int(twice.alerts[0].split()[1]) <= 16 and "ends overloaded" in twice.alerts[0]
     assert remarks_on(once, "baseline").stuck is None and once._measured("baseline")["availability"].value > 0.98
