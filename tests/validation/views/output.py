@@ -63,7 +63,8 @@ def _recorded(case: Case, figure: Figure) -> Iterator[Check]:
     if any(scope.unasked or scope.cohort.unfinished for scope in scopes):  # these have no record
         return
     requests = case.results.requests().query("variant == @figure.variant and source == @figure.subject.name")
-    own = requests[requests.intended_s.between(*figure.phase.span, "left")]
+    is_last = figure.phase.span[1] >= runs[0].duration_s  # a request at the very end is still measured
+    own = requests[requests.intended_s.between(*figure.phase.span, "both" if is_last else "left")]
     value = own.latency_s[own.outcome == "ok"].mean() if figure.measure == "mean" else (own.outcome != "ok").mean()
     yield Check(f"{figure.variant} {figure.measure} {figure.phase.span}, recorded", figure.value, value, 1e-6)
 
