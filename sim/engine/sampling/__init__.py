@@ -6,6 +6,6 @@ course in each simulated second, and whatever is counted in that second counts 2
 period is simulated, so a period's outcome never decides how much it counts.
 
 `eligibility` says which models are sampled, `load_curve` follows the arrival rates, `steadiness` reads the system's
-state, `weighted_counters` weights the measurements, and `sampler` drives the run. docs/reference/sampled-runs.md has the
-rules.
+state, `weighted_counters` weights the measurements, and `sampler` drives the run. docs/reference/sampled-runs.md has
+the rules.
 """
