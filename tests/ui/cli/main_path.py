@@ -16,6 +16,8 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
+import matplotlib
+
 from sim.ui.report.style import Picture
 from tests.kernel import digests
 from tests.ui.cli.command import Command
@@ -164,6 +166,7 @@ def overload() -> None:
 
 
 def python_tutorial() -> None:
+    matplotlib.use("agg")  # on a desktop, the page's call of pyplot would start a window system
     names: dict[str, object] = {}
     for block in code_blocks("docs/guide/python.md", "python"):
         exec(block, names)
@@ -208,7 +211,9 @@ def transcript(name: str) -> str:
     """Run a walkthrough in an empty folder, and return what it prints."""
     settings = {"DSIM_STORE": "off", "COLUMNS": "120", "LINES": "50", "TTY_COMPATIBLE": "0"}
     output = StringIO()
-    with TemporaryDirectory() as folder, chdir(folder), patch.dict(os.environ, settings), redirect_stdout(output):
+    # Workers are kept for later runs, and Windows cannot delete the folder in which they were started.
+    empty_folder = TemporaryDirectory(ignore_cleanup_errors=True)
+    with empty_folder as folder, chdir(folder), patch.dict(os.environ, settings), redirect_stdout(output):
         WALKTHROUGHS[name]()
     return "".join(f"{line.rstrip()}\n" for line in output.getvalue().rstrip().splitlines())
 
