@@ -171,9 +171,10 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
         if name in filtered:
             continue  # what a filter refused never left
         lost = sent[name] - scope.total.offered - flying[name]
+        resent = scope.total.outcomes["lost"]  # a request that a dead host has lost can arrive a second time
         if name.partition(".")[0] in a.functions:  # throttled, or timed out while waiting for an instance to start
             for outcome in ("shed", "timeout"):
-                unsent = min(max(lost, 0), had[name][outcome])
+                unsent = min(max(lost + resent, 0), had[name][outcome])
                 lost -= unsent
                 had[name][outcome] -= unsent
         elif name.partition(".")[0] in a.activated:
@@ -182,8 +183,7 @@ def edges_and_endpoints(a: Accounts) -> Iterator[str]:
             handled, waiting = scope.total.outcomes["ok"], relays[name]
             if handled + waiting < sent[name]:
                 yield f"relay {name}: {sent[name]} rows committed, {handled} handled, {waiting} waiting"
-        # A request that a dead host has lost can arrive a second time.
-        elif lost < -scope.total.outcomes["lost"] or (lost > 0 and not a.tables.is_wired):
+        elif lost < -resent or (lost > 0 and not a.tables.is_wired):
             yield f"endpoint {name}: {sent[name]} sent, {scope.total.offered} arrived, {flying[name]} on the wire"
         answers = {"ok": "ok", "error": "error", "shed": "shed"}
         if not a.tables.is_wired:  # there, hosts refuse and reset without the process
