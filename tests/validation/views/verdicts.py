@@ -26,7 +26,8 @@ def claims(case: Case) -> Iterator[Check]:
         expected = case.cell(judged.variant, claim.metric, source=source, **period)
         cell = f"{judged.variant} {claim.text} after {claim.after_s}"
         is_whole_run = claim.after_s is None and claim.before_s is None
-        if is_whole_run and is_about_long_run(claim) and has_long_run(case.results, judged.variant):
+        is_judged = claim.of is None or claim.of in case.results.variants  # otherwise it shows the value of the runs
+        if is_whole_run and is_judged and is_about_long_run(claim) and has_long_run(case.results, judged.variant):
             yield from same_estimate(cell, judged.value, _long_run_value(case, judged.variant, claim, source))
             continue
         # An undecided claim shows an interval that reaches its limit, and a stopped run has none in `select`.
