@@ -10,7 +10,6 @@ import json
 import re
 import sys
 import tomllib
-from dataclasses import replace
 from hashlib import sha256
 from io import StringIO
 from pathlib import Path
@@ -23,7 +22,6 @@ from rich.console import Console
 import sim
 from benchmarks.gallery_pictures import answer_picture, picture_contents
 from sim.experiment import Results
-from sim.experiment.running.execution import Experiment
 from sim.scenario.gallery import gallery_scenarios
 from sim.ui.page.html_report.document import report
 from sim.ui.page.html_report.precomputed import PrecomputedReport
@@ -85,11 +83,8 @@ def write_answer_picture(name: str, results: Results) -> None:
 
 def compact_report(name: str, results: Results) -> str:
     """Return a scenario's interactive report, without the parts that take the most space."""
-    scenario = sim.load(name)
-    precomputed = PrecomputedReport(scenario, results.variants)
-    plans = {variant: replace(results.models[variant].run, record="none") for variant in results.variants}
-    models = [replace(scenario.resolve(variant), run=plan) for variant, plan in plans.items()]
-    precomputed.add_variant_runs(Experiment(models, results.runs, results.warmup))
+    precomputed = PrecomputedReport(sim.load(name), results.variants)
+    precomputed.add_results(results)
     for state in precomputed.states:
         trim_report_state(name, state)
     return report(precomputed, results, f"dsim report {name}")
