@@ -42,8 +42,6 @@ from tests.validation.swarm.conservation import accounts_of, unbalanced
 
 FULL = 0.98
 """The mean utilization from which a resource is overloaded."""
-FULL_LOCK = 0.8
-"""The same for a lock whose callers mostly give up. A distributed lock is free during each handover."""
 CHANCE = 0.03
 """By how much a system with faults may have the better availability."""
 CONFIRMING_RUNS = 8
@@ -190,12 +188,7 @@ def _success_share(run: Run) -> float:
 def _is_overloaded(results: Results) -> bool:
     """Return whether a backlog grows or the bottleneck is saturated; timeouts and limits keep a backlog bounded."""
     found = busiest(results)
-    if find_backlog_growth(results, "baseline") is not None:
-        return True
-    if found is None:
-        return False
-    is_contended_lock = found.kind == "lock" and _success_share(results.runs[0]) < 1 / 2
-    return found.utilization >= (FULL_LOCK if is_contended_lock else FULL)
+    return find_backlog_growth(results, "baseline") is not None or (found is not None and found.utilization >= FULL)
 
 
 def main() -> None:
